@@ -227,6 +227,8 @@ SH_TESTS = \
 	%D%/t4660-wrong-tree.sh \
 	%D%/t4662-apache-followers.sh \
 	%D%/t4664-maxbuffer.sh \
+	%D%/t4670-damage.sh \
+	%D%/t4672-damage-trials.sh \
 	%D%/t4700-unusual-starts.sh \
 	%D%/t4800-failover.sh \
 	%D%/t4810-stalled-disk.sh \

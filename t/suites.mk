@@ -25,7 +25,7 @@ ci_scripts = $(call scripts, \
 	t0000 t0003 t0004 t0006 t2022 t2040 t2046 t2048 t2150 t2423 t2434 t2436 t2900 t3132 t3160 \
 	t3174 t3200 t3226 t3227 t3257 t3261 t3310 t3601 t3610 t4060 t4090 t4100 t4200 t4212 t4216 \
 	t4312 t4342 t4344 t4380 t4391 t4400 t4508 t4570 t4601 t4635 t4660 t4664 t4700 t4810 t4820 \
-	t4822 t2142 t4505)
+	t4822 t2142 t4505 t4670)
 
 # These run in the optimized build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
@@ -66,12 +66,13 @@ environment_sanitizers = STORE_EVERY=16 SNAP_STEPS=12 ZABSIM_SEEDS=200 REPLICASI
 # Together these tests start every thread that the product has:
 #	the store's workers	t/unit/store, t2020
 #	snapshot and transfer	t4000, t4370
+#	the data check		t4672
 #	HTTP			t2405
 #	name look-ups		test-io, t3010, t4506
 #	SASL and OCSP workers	test-sasl, t4506
 #	history and its readers	t/unit/history, t2430
 #	the mount		t3100, t3230
-suite_threads = $(call scripts,t4000 t4370 t4506 t2020 t2405 t2430 t3010 t3100 t3230) \
+suite_threads = $(call scripts,t4000 t4370 t4672 t4506 t2020 t2405 t2430 t3010 t3100 t3230) \
 	$(filter t/unit/store/test-store% t/unit/history/% t/unit/net/test-io% t/unit/net/test-sasl,$(unit_tests))
 environment_threads = STORE_EVERY=16 TEST_SERVERS=zkfsd TSAN_OPTIONS=die_after_fork=0
 # The ThreadSanitizer of gcc 12 can't map its memory under the address randomization of newer kernels.

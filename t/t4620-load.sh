@@ -35,7 +35,7 @@ requests () {
 
 test_expect_success 'two voters and an observer, of which two export namespaces' - <<\EOT
 	observers=3 &&
-	make_ensemble 3 enforceQuota=true &&
+	make_ensemble 3 enforceQuota=true dataCheck.interval=1s &&
 	hosts=$(address_of $members | paste -s -d ,) &&
 	for n in $members
 	do
@@ -131,6 +131,27 @@ test_expect_success PROMETHEUS 'a leader whose voters do not keep up raises an a
 		        exp_samples: [{labels: '{}', value: 1}]
 	END
 	promtool test rules stalled.yml
+EOT
+
+test_expect_success PROMETHEUS 'damage, a repair and an overdue data check raise alerts' - <<\EOT
+	cat >damage.yml <<-END &&
+		rule_files: ["$shipped/alerts.yml"]
+		tests:
+		  - interval: 1m
+		    input_series:
+		      - {series: 'zkfs_data_damaged{instance="damaged"}', values: 1x1500}
+		      - {series: 'zkfs_data_repairs{instance="repaired"}', values: 0x100 1x1400}
+		      - {series: 'zkfs_data_repairs{instance="long ago"}', values: 0x10 1x1490}
+		      - {series: 'zkfs_data_check_interval_seconds{instance="never"}', values: 86400x1500}
+		      - {series: 'zkfs_data_check_interval_seconds{instance="off"}', values: 0x1500}
+		      - {series: 'zkfs_data_check_interval_seconds{instance="fine"}', values: 86400x1500}
+		      - {series: 'zkfs_data_check_age_seconds{instance="fine"}', values: 0+60x1500}
+		    promql_expr_test:
+		      - expr: count by (instance) (ALERTS{alertname=~"ZkfsData.*",alertstate="firing"})
+		        eval_time: 1490m
+		        exp_samples: [$(printf "{labels: '{instance=\"%s\"}', value: 1}," damaged repaired never)]
+	END
+	promtool test rules damage.yml
 EOT
 
 # history_series JOB INSTANCE SPAN GAP TRUNCATED: an hour of metrics, with a retention of one day.

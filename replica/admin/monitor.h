@@ -64,6 +64,8 @@ struct monitor_data_check {
 	bool is_damaged;
 	msec_t age_ms; /* The stored data last passed the check so long ago; 0 if it has not yet. */
 	msec_t interval_ms;
+	uint64_t repair_count;
+	bool was_repaired; /* A repair has ended in the last 24 hours. */
 };
 
 struct monitor {

@@ -351,6 +351,8 @@ static void write_data_check(const struct output *output, const struct monitor_d
 		    "Whether the server has found damage in its files.", check->is_damaged);
 	write_gauge(output, "zkfs_data_check_interval_seconds", "The value of dataCheck.interval.",
 		    check->interval_ms / 1000);
+	write_gauge(output, "zkfs_data_repairs", "The number of repairs since the start.",
+		    (int64_t)check->repair_count);
 	if (check->age_ms > 0)
 		write_gauge(output, "zkfs_data_check_age_seconds",
 			    "The time since the stored data last passed the check.",

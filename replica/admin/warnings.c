@@ -41,6 +41,10 @@ static void look_at_disk(const struct warnings *warnings)
 		    "The stored data is damaged, and the log names the file. The server still "
 		    "serves from memory, but may not start again. Before you stop it, read "
 		    "\"Damaged data\" in zkfsd-operations(7).");
+	else if (view->monitor.data_check.was_repaired)
+		say(warnings, "repaired",
+		    "The server has repaired damaged files in the last 24 hours. Its log names "
+		    "them. Check the health of the disk.");
 	if (view->room_level > 0)
 		say(warnings, "space",
 		    "The disk is nearly full, and the server stops when it "

@@ -213,6 +213,7 @@ static const struct config_key keys[] = {
 	ABSENT_BOOLEAN("forceSync", CONFIG_IF_NO, "true", "every write is on disk before it is answered"),
 	SYSTEM_NUMBER("fsync.warningthresholdms", slow_commit_ms, 0, INT_MAX),
 	{.name = "dataCheck.interval", .kind = CONFIG_DURATION, .is_system = true, FIELD(data_check_interval_ms)},
+	SYSTEM_BOOLEAN("dataCheck.repair", repairs_data, CONFIG_STRICT),
 	{.name = "history.retain", .kind = CONFIG_DURATION, .is_system = true, FIELD(history.retain_ms)},
 	{.name = "history.maxBytes", .kind = CONFIG_SIZE, .is_system = true, FIELD(history.size_max)},
 	SYSTEM_BOOLEAN("history.showAuthors", history.shows_authors, CONFIG_STRICT),

@@ -692,6 +692,7 @@ void config_init(struct config *config)
 		.leader_retry_ms = 100,
 		.slow_commit_ms = 1000,
 		.data_check_interval_ms = INT64_C(24) * 3600 * 1000,
+		.repairs_data = true,
 		.history = {.retain_ms = INT64_C(24) * 3600 * 1000, .size_max = -1},
 		.standalone_enabled = true,
 		.servers = mem_zalloc(CONFIG_SERVERS_MAX * sizeof(struct quorum_server)),

@@ -144,6 +144,7 @@ struct config {
 
 	struct config_history history;
 	int64_t data_check_interval_ms; /* With 0, there is no regular check. */
+	bool repairs_data;
 
 	/* Rules of the tree and of the request processor. */
 	bool extended_types;

@@ -5,27 +5,38 @@
 #include "replica/history/undo_log_life.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_reader.h"
+#include "replica/tree/tree_digest.h"
 #include "src/base/disk.h"
 
-static int verify_folder(const char *folder, struct error *ret_error)
+static int verify_folder(const char *folder, bool has_log, struct error *ret_error)
 {
-	const struct store_files files = {.data = folder, .log = folder, .skips_log = true};
+	const struct store_files files = {.data = folder,
+					  .log = folder,
+					  .skips_log = !has_log ||
+						       disk_exists_in(folder, "log-is-lost")};
+	bool is_stopped = !data_dir_is_locked(folder);
 	struct store_reader reader;
+	const struct store_tree_head *head = &reader.tree.head;
 	int error = store_reader_open(&reader, &files, ret_error);
 
 	if (!error)
-		error = store_db_check(&reader.tree.db, ret_error);
-	if (!error && !data_dir_is_locked(folder))
-		error = undo_log_verify_files(folder, reader.tree.head.zxid, ret_error);
+		error = store_tree_check_structure(&reader.tree, ret_error);
+	if (!error && is_stopped)
+		error = store_reader_check_like_start(&reader, SIZE_MAX, ret_error);
+	if (!error && is_stopped)
+		error = undo_log_verify_files(
+			folder, head->zxid,
+			head->row_count > 0 ? head->digest : tree_initial_digest(), ret_error);
 	store_reader_close(&reader);
 	return error;
 }
 
-int verify_rest_of_store(const char *path, struct error *ret_error)
+int verify_rest_of_store(const char *path, bool has_log, struct error *ret_error)
 {
 	char *databases = data_dir_databases(path);
 	const char *folder = disk_exists_in(databases, "state.db") ? databases : path;
-	int error = disk_exists_in(folder, "state.db") ? verify_folder(folder, ret_error) : 0;
+	int error =
+		disk_exists_in(folder, "state.db") ? verify_folder(folder, has_log, ret_error) : 0;
 
 	free(databases);
 	return error;

@@ -23,6 +23,7 @@
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_past.h"
 #include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
@@ -54,6 +55,7 @@ struct whole {
 	struct driver_measures measures;
 	struct driver_room room;
 	struct driver_disk disk;
+	struct driver_repair repair;
 	struct driver_wrong_tree wrong_tree;
 	struct driver_past past;
 	struct driver_sasl sasl;
@@ -233,7 +235,9 @@ static bool is_all_written(struct driver *driver)
 
 	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return true;
-	if (store_queue_size(driver->store) > 0 || driver->disk->staging != DRIVER_STAGING_NOTHING)
+	if (store_queue_size(driver->store) > 0 ||
+	    driver->disk->staging != DRIVER_STAGING_NOTHING ||
+	    driver->repair->phase != STORE_REPAIR_NONE)
 		return false;
 	return !tree ||
 	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->disk->written);
@@ -286,12 +290,14 @@ static void run_turn(struct loop_hook *hook)
 	driver_warn_of_slow_disk(driver);
 	if (is_lingering(driver))
 		begin_stop(driver);
-	driver_update_intake(driver, whole_of(driver)->late_turns > 0 || is_lingering(driver));
+	driver_update_intake(driver, whole_of(driver)->late_turns > 0 || is_lingering(driver) ||
+					     driver->repair->pauses_writes);
 	driver_tend_wrong_tree(driver);
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);
 	driver_begin_history_if_due(driver);
 	undo_log_make_way(driver->undo_log, replica_partial_tree(driver->replica));
+	driver_tend_repair(driver);
 	driver_write_tree(driver);
 	driver_checkpoint_epochs(driver);
 	driver_follow_erases(driver);
@@ -386,6 +392,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.measures = &whole->measures,
 		.room = &whole->room,
 		.disk = &whole->disk,
+		.repair = &whole->repair,
 		.wrong_tree = &whole->wrong_tree,
 		.past = &whole->past,
 		.sasl = &whole->sasl,
@@ -479,6 +486,7 @@ static void release(struct driver *driver)
 	driver_close_sasl(driver);
 	if (driver->store && driver->replica)
 		data_dir_remove_address(driver->data_path);
+	driver_end_repair(driver);
 	reload_free(driver->disk->reload);
 	undo_log_unload(driver->undo_log);
 	store_close(driver->store);

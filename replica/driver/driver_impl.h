@@ -15,6 +15,7 @@
  *	driver_room		free space on the disks
  *	driver_history		the recording of history
  *	driver_store		the store's events and actions, and how far it may lag
+ *	driver_repair		replacing damaged files from memory
  *	driver_wrong_tree	saving a wrong tree before it is replaced
  *	driver_past		requests about the past, and erases
  *	driver_sasl		authentication by SASL
@@ -68,6 +69,7 @@ struct driver {
 	struct driver_measures *measures;
 	struct driver_room *room;
 	struct driver_disk *disk;
+	struct driver_repair *repair;
 	struct driver_wrong_tree *wrong_tree;
 	struct driver_past *past;
 	struct driver_sasl *sasl;

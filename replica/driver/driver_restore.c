@@ -9,6 +9,7 @@
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_past.h"
+#include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
 #include "src/base/assert.h"
@@ -58,6 +59,8 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	ASSERT(!config_is_ensemble(driver->config));
 	if (driver->state != DRIVER_SERVING)
 		return error_set(ret_error, -ESHUTDOWN, "this server is stopping");
+	if (driver->repair->phase != STORE_REPAIR_NONE)
+		return error_set(ret_error, -EBUSY, "this server is repairing its data: try again");
 	log_warn("node", "restoring a snapshot, which replaces this server's data");
 	close_data(driver);
 	error = import_restore(driver->config, path, ret_error);

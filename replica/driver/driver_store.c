@@ -11,6 +11,7 @@
 #include "replica/driver/driver_metrics.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_chore.h"
+#include "replica/store/store_repair.h"
 #include "replica/store/store_scrub.h"
 #include "replica/tree/txn.h"
 #include "src/base/log.h"
@@ -137,6 +138,8 @@ const struct store_events driver_store_events = {
 
 void driver_note_failed_read(struct driver *driver)
 {
+	if (store_repair_phase(driver->store) == STORE_REPAIR_SWITCHING)
+		return;
 	store_scrub_hurry(driver->store);
 	if (store_scrub_report(driver->store).is_damaged)
 		replica_note_unreadable(driver->replica);
@@ -177,7 +180,8 @@ void driver_update_intake(struct driver *driver, bool is_paused)
 	/* A wait for the log says nothing about the speed of the tree's database. */
 	if (store_tree_awaits_log(driver->store))
 		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
-	else if (!is_admitted && store_is_writing_tree(driver->store))
+	else if (!is_admitted && (store_is_writing_tree(driver->store) ||
+				  store_repair_phase(driver->store) == STORE_REPAIR_COPYING))
 		replica_set_tree_behind(driver->replica, true);
 	if (intake == driver->disk->intake)
 		return;
@@ -220,10 +224,8 @@ static bool is_writeout_due(const struct driver *driver, const struct tree *tree
 	       is_tree_far_behind(driver);
 }
 
-static void hand_tree_over(struct driver *driver, struct tree *tree)
+void driver_note_checkpoint(struct driver *driver, const struct tree *tree)
 {
-	struct store_writeout *writeout = store_writeout_new(tree_zxid(tree), tree_digest(tree));
-
 	if (!store_is_writing_tree(driver->store)) {
 		pace_begin(&driver->disk->pace, loop_now_ms(driver->loop));
 		driver->disk->handed_count = 0;
@@ -231,16 +233,23 @@ static void hand_tree_over(struct driver *driver, struct tree *tree)
 	driver->disk->handed_count += tree_change_count(tree);
 	undo_log_checkpoint(driver->undo_log, tree);
 	driver->disk->wants_writeout = false;
-	tree_take_changes(tree, store_writeout_add, writeout);
 	driver->disk->written = tree_zxid(tree);
 	driver->disk->changed_ms = 0;
+}
+
+static void hand_tree_over(struct driver *driver, struct tree *tree)
+{
+	struct store_writeout *writeout = store_writeout_new(tree_zxid(tree), tree_digest(tree));
+
+	driver_note_checkpoint(driver, tree);
+	tree_take_changes(tree, store_writeout_add, writeout);
 	store_write_tree(driver->store, writeout);
 }
 
 /* The wait must not delay writes, a snapshot or a new tree, or fill the memory with checkpoints. */
 static bool can_wait_for_history(struct driver *driver)
 {
-	if (driver->disk->is_awaited)
+	if (driver->disk->is_awaited || store_repair_phase(driver->store) != STORE_REPAIR_NONE)
 		return false;
 	return replica_tree(driver->replica) && pace_lag(store_lag(driver->store)) < WRITEOUT_LAG &&
 	       driver->disk->handed_count <= WAITING_COUNT_MAX;

@@ -44,6 +44,8 @@ void driver_checkpoint_epochs(struct driver *driver);
 void driver_update_intake(struct driver *driver, bool is_paused);
 void driver_reload_if_wanted(struct driver *driver);
 void driver_write_tree(struct driver *driver);
+/* Call this right before the store takes the changes of the tree. */
+void driver_note_checkpoint(struct driver *driver, const struct tree *tree);
 /* Return when the intake may change or a checkpoint is due; INT64_MAX if only after an event. */
 msec_t driver_intake_due_ms(const struct driver *driver);
 msec_t driver_writeout_due_ms(const struct driver *driver);

@@ -8,6 +8,7 @@
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
 #include "replica/driver/driver_words.h"
 #include "replica/store/store_scrub.h"
@@ -160,6 +161,8 @@ static struct monitor_data_check look_at_data_check(const struct driver *driver)
 	return (struct monitor_data_check){
 		.is_damaged = report.is_damaged,
 		.age_ms = report.passed_ms ? msec_max(msec_monotonic() - report.passed_ms, 1) : 0,
+		.repair_count = driver->repair->count,
+		.was_repaired = driver_count_recent_repairs(driver) > 0,
 		.interval_ms = driver->config->data_check_interval_ms,
 	};
 }

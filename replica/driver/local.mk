@@ -19,6 +19,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_past.c %D%/driver_past.h \
 	%D%/driver_peers.c %D%/driver_peers.h \
 	%D%/driver_ports.h \
+	%D%/driver_repair.c %D%/driver_repair.h \
 	%D%/driver_restore.c \
 	%D%/driver_room.c %D%/driver_room.h \
 	%D%/driver_sasl.c %D%/driver_sasl.h \

@@ -30,13 +30,14 @@ struct undo_log_numbers undo_log_list_files(const char *dir)
 
 	if (!stream)
 		return (struct undo_log_numbers){.error = -errno};
-	while ((entry = readdir(stream))) {
+	for (errno = 0; (entry = readdir(stream)); errno = 0) {
 		if (!undo_log_file_parse_name(entry->d_name, &number))
 			continue;
 		numbers.items =
 			mem_grow(numbers.items, numbers.count, &numbers.capacity, sizeof(number));
 		numbers.items[numbers.count++] = number;
 	}
+	numbers.error = -errno;
 	(void)closedir(stream); /* It was only read. */
 	if (numbers.count > 0)
 		qsort(numbers.items, numbers.count, sizeof(number), compare_numbers);
@@ -176,6 +177,8 @@ int undo_log_archive_load(struct undo_log_archive *archive, const struct undo_lo
 	for (int tries = 2; error == -EIO; tries++) {
 		undo_log_archive_unload(archive);
 		(void)usleep(READ_PAUSE_US); /* A shorter pause does no harm. */
+		free(numbers.items);
+		numbers = undo_log_list_files(archive->dir);
 		error = load_files(archive, target, &numbers, tries == READ_TRIES);
 	}
 	if (error) {

@@ -66,8 +66,9 @@ int undo_log_load(struct undo_log *undo_log, struct tree *tree, struct error *re
 void undo_log_unload(struct undo_log *undo_log);
 /* Remove the files of a directory whose history is not loaded. Returns whether there were any. */
 bool undo_log_remove_files(const char *dir);
-/* Check all checksums in such a directory, whose stored tree has that zxid. */
-int undo_log_verify_files(const char *dir, zxid_t tree_zxid, struct error *ret_error);
+/* Check all checksums in such a directory, whose stored tree has that zxid and digest. */
+int undo_log_verify_files(const char *dir, zxid_t tree_zxid, uint64_t tree_digest,
+			  struct error *ret_error);
 
 /* In each turn: the server's tree, which may be incomplete or NULL, gets memory before history. */
 void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree);

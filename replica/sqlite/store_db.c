@@ -32,6 +32,9 @@ enum {
 
 static int errno_of(int code)
 {
+	/* SQLite reports this only if a WAL ends before a frame that was written to it. */
+	if (code == SQLITE_IOERR_SHORT_READ)
+		return -EBADMSG;
 	switch (code & 0xff) {
 	case SQLITE_FULL:
 		return -ENOSPC;
@@ -89,6 +92,9 @@ int store_db_damaged(const struct store_db *db, struct error *ret_error, const c
 	char what[256];
 	va_list args;
 
+	/* A column that SQLite could not allocate looks empty. */
+	if (db->sqlite && sqlite3_errcode(db->sqlite) == SQLITE_NOMEM)
+		return store_db_refuse(db, ret_error);
 	va_start(args, format);
 	vsnprintf(what, sizeof(what), format, args);
 	va_end(args);
@@ -199,12 +205,17 @@ int store_db_query_number(struct store_db *db, const char *sql, int64_t *ret_num
 	return error;
 }
 
-/* integrity_check puts a heading before its finding. */
-static const char *last_line(const char *text)
+/* integrity_check puts a heading before its finding, and reports a lack of memory as one. */
+static int refuse_answer(const struct store_db *db, const char *text, struct error *ret_error)
 {
+	static const char label[] = "error code=";
 	const char *newline = strrchr(text, '\n');
+	const char *labelled = strstr(text, label);
+	long code = labelled ? strtol(labelled + strlen(label), NULL, 10) : SQLITE_CORRUPT;
 
-	return newline ? newline + 1 : text;
+	if (code == SQLITE_NOMEM || code == SQLITE_IOERR_NOMEM)
+		return error_set(ret_error, -ENOMEM, "%s: %s", db->path, strerror(ENOMEM));
+	return store_db_damaged(db, ret_error, "%s", newline ? newline + 1 : text);
 }
 
 /* What a pragma answers must be this text. */
@@ -225,7 +236,7 @@ static int expect_text(struct store_db *db, const char *sql, const char *expecte
 		if (!text)
 			error = store_db_refuse(db, ret_error);
 		else if (strcmp(text, expected) != 0)
-			error = store_db_damaged(db, ret_error, "%s", last_line(text));
+			error = refuse_answer(db, text, ret_error);
 	}
 	/* journal_mode answers first, and fails at its end. */
 	if (!error && sqlite3_step(statement) != SQLITE_DONE)
@@ -328,6 +339,14 @@ static int connect_to(struct store_db *db, const char *vfs, const char *path, in
 	return 0;
 }
 
+/* While it opens a database, SQLite calls neither EIO nor an unknown schema format corruption. */
+static bool has_unreadable_header(const struct store_db *db)
+{
+	int code = sqlite3_extended_errcode(db->sqlite);
+
+	return code == SQLITE_IOERR_CORRUPTFS || code == SQLITE_ERROR;
+}
+
 static int open_with(struct store_db *db, const char *vfs, const char *path, int flags,
 		     const atomic_bool *is_hurried, struct error *ret_error)
 {
@@ -347,6 +366,8 @@ static int open_with(struct store_db *db, const char *vfs, const char *path, int
 	/* Somebody may have changed it while no server ran. */
 	if (!error && (flags & SQLITE_OPEN_READWRITE))
 		error = switch_journal(db, "wal", ret_error);
+	if (error == -EIO && is_hurried && has_unreadable_header(db))
+		error = store_db_damaged(db, ret_error, "%s", sqlite3_errmsg(db->sqlite));
 	if (error)
 		store_db_close(db);
 	return error;
@@ -383,6 +404,14 @@ int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path
 	if (error)
 		store_db_close(db);
 	return error;
+}
+
+int store_db_sync_filled(struct store_db *db, struct error *ret_error)
+{
+	sqlite3_file *file = store_db_file(db, SQLITE_FCNTL_FILE_POINTER);
+	int code = file->pMethods->xSync(file, SQLITE_SYNC_NORMAL);
+
+	return code == SQLITE_OK ? 0 : error_set(ret_error, -EIO, "%s can't be synced", db->path);
 }
 
 int store_db_end_filling(struct store_db *db, struct error *ret_error)

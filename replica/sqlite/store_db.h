@@ -63,7 +63,7 @@ int store_db_rename(const char *from, const char *to, int directory_fd, struct e
 int store_db_open(struct store_db *db, const char *vfs, const char *path, struct error *ret_error);
 /* Open it to read alone, whatever its journal mode is. */
 int store_db_open_read_only(struct store_db *db, const char *path, struct error *ret_error);
-/* The same, but the connection waits at most a second for any lock. */
+/* The same, but the connection waits at most a second for any lock, and EIO is -EBADMSG. */
 int store_db_open_in_passing(struct store_db *db, const char *path, struct error *ret_error);
 /*
  * Open a database that doesn't count before it is whole. Nobody else gets into it, each page is
@@ -72,6 +72,8 @@ int store_db_open_in_passing(struct store_db *db, const char *path, struct error
  */
 int store_db_open_to_fill(struct store_db *db, const char *vfs, const char *path,
 			  struct error *ret_error);
+/* Sync what has been filled in so far, so that the end takes less time. */
+int store_db_sync_filled(struct store_db *db, struct error *ret_error);
 int store_db_end_filling(struct store_db *db, struct error *ret_error);
 /* This connection is the database's only writer from its first write on. */
 void store_db_keep_writing(struct store_db *db);

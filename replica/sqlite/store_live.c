@@ -15,6 +15,8 @@ enum {
 	/* The kernel evicts only whole folios, and none crosses such a boundary. */
 	CHUNK_SIZE = 2 << 20,
 	PIECE_SIZE = 64 << 10,
+	WRITE_VERSION_OFFSET = 18,
+	WRITE_VERSION_WAL = 2,
 	READS_PER_CALL = 256,
 	/* The layout of the wal-index is in https://www.sqlite.org/walformat.html. */
 	INDEX_REGION_SIZE = 32 << 10,
@@ -23,6 +25,17 @@ enum {
 	INDEX_SALT_WORD = 8,
 	INDEX_TRIES = 1000,
 };
+
+int store_live_check_header(struct store_db *db, struct error *ret_error)
+{
+	sqlite3_file *file = store_db_file(db, SQLITE_FCNTL_FILE_POINTER);
+	uint8_t version;
+
+	if (file->pMethods->xRead(file, &version, 1, WRITE_VERSION_OFFSET) == SQLITE_OK &&
+	    version > WRITE_VERSION_WAL)
+		return store_db_damaged(db, ret_error, "its header is wrong");
+	return 0;
+}
 
 /* ---- the WAL ---- */
 

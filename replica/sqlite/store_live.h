@@ -20,6 +20,9 @@ typedef bool store_live_fn(void *data);
 int store_live_reread(struct store_db *db, store_live_fn *goes_on, void *data,
 		      struct error *ret_error);
 
+/* SQLite silently makes a database read-only if its header names an unknown write version. */
+int store_live_check_header(struct store_db *db, struct error *ret_error);
+
 /* Check that a restart would find every commit of the WAL. SQLite checks that only at a restart. */
 int store_live_check_wal(struct store_db *db, struct error *ret_error);
 

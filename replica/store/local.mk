@@ -14,9 +14,11 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_generation.c \
 	%D%/store_lag.c %D%/store_lag.h \
 	%D%/store_log_place.c %D%/store_log_place.h \
+	%D%/store_queue.c \
 	%D%/store_read_log.c \
 	%D%/store_reader.c %D%/store_reader.h \
 	%D%/store_recover.c %D%/store_recover.h \
+	%D%/store_repair.c %D%/store_repair.h \
 	%D%/store_replace.c %D%/store_replace.h \
 	%D%/store_scrub.c %D%/store_scrub.h %D%/store_scrub_impl.h \
 	%D%/store_scrub_names.c \

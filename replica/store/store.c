@@ -515,7 +515,7 @@ static void release_writeouts(struct store *store)
 	}
 }
 
-/* Of a generation that was aborted meanwhile nobody wants to hear. */
+/* Nobody wants to hear of an aborted generation, or of what a repair has written again. */
 static void tell_log(struct store *store, const struct store_news *done)
 {
 	gather_durable(&store->gather, done->count, done->took_us, usec_monotonic());
@@ -548,6 +548,10 @@ static void tell_done(struct store *store, const struct store_news *done)
 		break;
 	case STORE_JOB_CHORE:
 		store_tell_chore(store);
+		break;
+	case STORE_JOB_RENEW:
+		store->state.base_zxid = done->base_zxid;
+		store_tell_repaired(store);
 		break;
 	case STORE_JOB_INSTALL:
 		store_tell_installed(store);
@@ -600,6 +604,7 @@ void store_close(struct store *store)
 	if (!store)
 		return;
 	store_scrub_stop(store);
+	store_repair_abort(store);
 	if (store->staged_generation && !store->is_installing)
 		store_abort_generation(store);
 	if (store->threads[0].is_running)
@@ -617,128 +622,6 @@ void store_close(struct store *store)
 const struct store_state *store_state(const struct store *store)
 {
 	return &store->state;
-}
-
-/* ---- the log ---- */
-
-struct store_job *store_new_job(struct store *store, enum store_job_type type)
-{
-	struct store_job *job = store->free_jobs[0];
-
-	store->free_jobs[0] = store->free_jobs[1];
-	store->free_jobs[1] = NULL;
-	if (!job) {
-		job = mem_zalloc(sizeof(*job));
-		store_batch_init(&job->batch);
-	}
-	job->type = type;
-	store_batch_reset(&job->batch, store->appended_zxid);
-	list_append(&store->jobs, &job->link);
-	store->jobs_in_hand++;
-	return job;
-}
-
-/* With the mutex held: the job that the transaction goes with. */
-static struct store_job *job_for(struct store *store, struct bytes txn)
-{
-	struct store_job *open = store_open_job(store);
-
-	if (!open || !store_batch_has_room(&open->batch, txn))
-		return store_new_job(store, STORE_JOB_BATCH);
-	return open;
-}
-
-int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t committed)
-{
-	struct store_job *job;
-	size_t size_before;
-	int error = 0;
-
-	ASSERT(store->is_loaded && zxid > store->appended_zxid && zxid > 0);
-	if (bytes_size(txn) > STORE_TXN_SIZE_MAX)
-		return -EMSGSIZE;
-	store_lock(store);
-	if (store->queue_size + bytes_size(txn) > STORE_QUEUE_SIZE_MAX) {
-		error = -ENOBUFS;
-	} else {
-		job = job_for(store, txn);
-		size_before = job->batch.txns.size;
-		store_batch_add(&job->batch, zxid, txn, committed);
-		store->queue_size += job->batch.txns.size - size_before;
-		gather_appended(&store->gather);
-		if (!store->is_corked)
-			store_wake_to_commit(store);
-	}
-	store_unlock(store);
-	if (error)
-		return error;
-	store->appended_zxid = zxid;
-	store_lag_add(store->staged_generation ? &store->staged_lag : &store->lag, zxid,
-		      bytes_size(txn));
-	return 0;
-}
-
-size_t store_queue_size(struct store *store)
-{
-	size_t size;
-
-	store_lock(store);
-	size = store->queue_size;
-	store_unlock(store);
-	return size;
-}
-
-struct store_job *store_new_epochs_job(struct store *store, enum store_job_type type,
-				       const struct store_epochs *epochs)
-{
-	struct store_job *job = store_new_job(store, type);
-	size_t size = bytes_size(epochs->marks);
-
-	ASSERT(size <= STORE_MARKS_SIZE_MAX);
-	job->accepted_epoch = epochs->accepted_epoch;
-	job->current_epoch = epochs->current_epoch;
-	job->standing = epochs->standing;
-	job->marks.size = size;
-	if (size > 0)
-		memcpy(job->marks.bytes, epochs->marks.data, size);
-	store->state.accepted_epoch = job->accepted_epoch;
-	store->state.current_epoch = job->current_epoch;
-	store->state.standing = job->standing;
-	store->state.marks = job->marks;
-	return job;
-}
-
-void store_set_epochs(struct store *store, const struct store_epochs *epochs)
-{
-	ASSERT(store->is_loaded);
-	store_lock(store);
-	(void)store_new_epochs_job(store, STORE_JOB_EPOCHS, epochs);
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
-}
-
-void store_checkpoint_epochs(struct store *store)
-{
-	store_lock(store);
-	(void)store_new_job(store, STORE_JOB_CHECKPOINT); /* It has no fields. */
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
-}
-
-void store_truncate(struct store *store, zxid_t zxid)
-{
-	struct store_job *job;
-
-	ASSERT(store->is_loaded && store->staged_generation == 0);
-	ASSERT(zxid >= store->state.base_zxid && zxid >= store->handed_zxid &&
-	       zxid <= store->appended_zxid);
-	store->appended_zxid = zxid;
-	store_lag_cut(&store->lag, zxid);
-	store_lock(store);
-	job = store_new_job(store, STORE_JOB_TRUNCATE);
-	job->zxid = zxid;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
 }
 
 /* ---- the tree ---- */
@@ -759,7 +642,7 @@ bool store_is_writing_tree(const struct store *store)
 bool store_can_write_tree(const struct store *store)
 {
 	return store->writeout_count < STORE_WRITEOUTS_MAX && store->staged_generation == 0 &&
-	       !store_has_chores(store);
+	       store->repair.phase == STORE_REPAIR_NONE && !store_has_chores(store);
 }
 
 bool store_tree_awaits_log(const struct store *store)

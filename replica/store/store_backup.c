@@ -229,7 +229,7 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 	*ret_count = 0;
 	error = store_load(store, &loader, ret_count, backup->ret_error);
 	if (!error && !backup->is_evidence)
-		error = store_db_check(&store->tree.db, backup->ret_error);
+		error = store_tree_check_structure(&store->tree, backup->ret_error);
 	if (!error && store_state(store)->logged_zxid != backup->last_zxid)
 		error = error_set(backup->ret_error, -EIO,
 				  "the copy in %s does not end at zxid 0x%" PRIx64, directory,
@@ -342,6 +342,10 @@ static int copy_store(const char *data_dir, const char *log_dir, const char *to,
 				  data_dir);
 	if (!error)
 		error = copy_to(&backup, to, &ret_summary->znode_count);
+	if (error == -EBADMSG)
+		(void)error_set(ret_error, error,
+				"%s can't be backed up, because it or its copy is damaged: %s",
+				data, ret_error->text);
 	ret_summary->tree_zxid = backup.from.tree.head.zxid;
 	ret_summary->last_zxid = backup.last_zxid;
 	store_reader_close(&backup.from);

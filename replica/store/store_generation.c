@@ -21,6 +21,7 @@ void store_begin_generation(struct store *store, zxid_t base_zxid)
 	struct store_job *job;
 
 	ASSERT(store->is_loaded && store->staged_generation == 0 && base_zxid >= 0);
+	store_repair_abort(store);
 	store->staged_generation = ++store->last_generation;
 	store->staged_base_zxid = base_zxid;
 	store->staged_logged_zxid = base_zxid;
@@ -36,17 +37,18 @@ void store_begin_generation(struct store *store, zxid_t base_zxid)
 
 /* ---- rows ---- */
 
-static struct store_stage_batch *open_batch(struct store *store)
+struct store_stage_batch *store_open_batch(struct store *store, uint32_t generation)
 {
 	if (!store->filling) {
 		store->filling = mem_zalloc(sizeof(*store->filling));
-		store->filling->generation = store->staged_generation;
+		store->filling->generation = generation;
+		store->filling->size = sizeof(*store->filling);
 		store->filling->rows = store_writeout_new(STORE_TREE_NOT_WHOLE, 0);
 	}
 	return store->filling;
 }
 
-static void hand_over(struct store *store)
+void store_hand_over_batch(struct store *store)
 {
 	struct store_stage_batch *batch = store->filling;
 
@@ -58,23 +60,33 @@ static void hand_over(struct store *store)
 	store_unlock(store);
 }
 
-static void stage(struct store *store, const struct tree_change *change, size_t size)
+size_t store_stage_change(struct store *store, uint32_t generation,
+			  const struct tree_change *change)
 {
-	struct store_stage_batch *batch = open_batch(store);
+	struct store_stage_batch *batch = store_open_batch(store, generation);
+	struct tree_change copied = *change;
+	size_t size = ROW_SIZE + bytes_size(change->row.path) + bytes_size(change->row.data) +
+		      bytes_size(change->row.acls.encoded);
 
-	ASSERT(is_staging(store));
-	store_writeout_add(batch->rows, change);
-	batch->size += ROW_SIZE + size;
+	copied.blob = NULL; /* The tree worker frees the batch, and must not release a blob. */
+	store_writeout_add(batch->rows, &copied);
+	batch->size += size;
 	if (batch->size >= store->segment_size / BATCH_SHARE)
-		hand_over(store);
+		store_hand_over_batch(store);
+	return size;
+}
+
+static void stage(struct store *store, const struct tree_change *change)
+{
+	ASSERT(is_staging(store));
+	(void)store_stage_change(store, store->staged_generation, change); /* The size is unused. */
 }
 
 void store_stage_row(struct store *store, const struct tree_row *row)
 {
 	struct tree_change change = {.type = TREE_ZNODE_PUT, .is_new = true, .row = *row};
 
-	stage(store, &change,
-	      bytes_size(row->path) + bytes_size(row->data) + bytes_size(row->acls.encoded));
+	stage(store, &change);
 }
 
 void store_stage_session(struct store *store, session_id_t id, int32_t timeout_ms)
@@ -82,7 +94,7 @@ void store_stage_session(struct store *store, session_id_t id, int32_t timeout_m
 	struct tree_change change = {
 		.type = TREE_SESSION_PUT, .session_id = id, .timeout_ms = timeout_ms};
 
-	stage(store, &change, 0);
+	stage(store, &change);
 }
 
 bool store_can_stage(struct store *store)
@@ -100,14 +112,14 @@ bool store_can_stage(struct store *store)
 void store_install_generation(struct store *store, uint64_t digest,
 			      const struct store_epochs *epochs)
 {
-	struct store_stage_batch *last = open_batch(store);
+	struct store_stage_batch *last = store_open_batch(store, store->staged_generation);
 	struct store_job *job;
 
 	ASSERT(is_staging(store));
 	last->is_last = true;
 	last->rows->zxid = store->staged_base_zxid;
 	last->rows->digest = digest;
-	hand_over(store);
+	store_hand_over_batch(store);
 	store->is_installing = true;
 	store->staged_digest = digest;
 	store_lock(store);
@@ -135,7 +147,7 @@ void store_tell_installed(struct store *store)
 }
 
 /* Rows that wait are dropped; one batch may be with the worker, whose file goes later. */
-static void drop_batches(struct store *store)
+void store_drop_batches(struct store *store, uint32_t generation)
 {
 	store_stage_batch_free(store->filling);
 	store->filling = NULL;
@@ -143,6 +155,8 @@ static void drop_batches(struct store *store)
 	list_for_each_safe (&store->stage_batches, at) {
 		struct store_stage_batch *batch = list_item(at, struct store_stage_batch, link);
 
+		if (batch->generation < generation)
+			continue;
 		list_remove(at);
 		store->stage_size -= batch->size;
 		store_stage_batch_free(batch);
@@ -153,7 +167,7 @@ static void drop_batches(struct store *store)
 void store_abort_generation(struct store *store)
 {
 	ASSERT(is_staging(store));
-	drop_batches(store);
+	store_drop_batches(store, store->staged_generation);
 	store_lag_release(&store->staged_lag);
 	store->staged_lag = (struct store_lag_meter){0};
 	store->staged_generation = 0;
@@ -166,7 +180,7 @@ void store_abort_generation(struct store *store)
 
 void store_release_generations(struct store *store)
 {
-	drop_batches(store);
+	store_drop_batches(store, 0);
 	store_lag_release(&store->staged_lag);
 	store_tree_close(&store->staged_tree);
 	free(store->parked.segments);

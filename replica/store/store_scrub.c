@@ -24,14 +24,28 @@ enum {
 
 /* ---- results ---- */
 
-static void report_damage(struct store *store, const struct error *why)
+/* The mutex is held. */
+static bool is_unchanged_since(const struct store *store, uint64_t revision)
 {
-	if (!store_scrub_report(store).is_damaged)
-		log_error("store", "the data check has failed: %s; " STORE_DAMAGE_ADVICE,
-			  why->text);
+	return revision == store->scrub.revision && revision % 2 == 0 &&
+	       !store_is_changing_generation(store) && !store->has_failed;
+}
+
+/* A finding is dropped if its files may have been replaced since that revision. */
+static void report_damage(struct store *store, uint64_t revision, const struct error *why)
+{
+	bool is_new;
+
 	store_lock(store);
-	store->scrub.report.is_damaged = true;
+	is_new = !store->scrub.report.is_damaged && is_unchanged_since(store, revision);
 	store_unlock(store);
+	if (!is_new)
+		return;
+	log_error("store", "the data check has failed: %s; " STORE_DAMAGE_ADVICE, why->text);
+	store_lock(store);
+	store->scrub.report.is_damaged = is_unchanged_since(store, revision);
+	store_unlock(store);
+	store->events.notify(store->data);
 }
 
 static void report_success(struct store *store, msec_t began_ms)
@@ -55,18 +69,24 @@ struct store_scrub_report store_scrub_report(struct store *store)
 
 /* ---- waiting ---- */
 
+/* The mutex is held, and is released meanwhile. */
 static void check_names_if_due(struct store *store)
 {
+	uint64_t revision = store->scrub.revision;
 	struct error why;
 
 	if (msec_monotonic() < store->scrub.names_due_ms)
 		return;
-	if (store_scrub_check_names(store, &why) == -EBADMSG)
-		report_damage(store, &why);
+	if (is_unchanged_since(store, revision)) {
+		store_unlock(store);
+		if (store_scrub_check_names(store, &why) == -EBADMSG)
+			report_damage(store, revision, &why);
+		store_lock(store);
+	}
 	store->scrub.names_due_ms = msec_monotonic() + NAMES_INTERVAL_MS;
 }
 
-/* Sleep until that time, or until is_over is true. It is called with the mutex held. */
+/* Sleep until that time, or until is_over is true. is_over runs with the mutex held. */
 static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(const struct store *))
 {
 	store_lock(store);
@@ -77,9 +97,7 @@ static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(cons
 
 		/* The loop finds out why the wait has ended. */
 		(void)pthread_cond_timedwait(&store->scrub.wake, &store->mutex, &wake);
-		store_unlock(store);
 		check_names_if_due(store);
-		store_lock(store);
 	}
 	store_unlock(store);
 	store->scrub.working_since_us = usec_monotonic();
@@ -87,11 +105,7 @@ static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(cons
 
 bool store_scrub_is_wanted(const struct store *store)
 {
-	const struct store_scrub *scrub = &store->scrub;
-
-	return !scrub->is_stopping && !store->has_failed && scrub->revision % 2 == 0 &&
-	       scrub->revision == scrub->pass_revision && store->parked.generation == 0 &&
-	       list_is_empty(&store->voids);
+	return !store->scrub.is_stopping && is_unchanged_since(store, store->scrub.pass_revision);
 }
 
 static bool ends_pause(const struct store *store)
@@ -101,12 +115,13 @@ static bool ends_pause(const struct store *store)
 
 static bool ends_rest(const struct store *store)
 {
-	return store->scrub.is_urgent || !store_scrub_is_wanted(store);
+	return store->scrub.skips_rests || store->scrub.is_urgent || !store_scrub_is_wanted(store);
 }
 
 static bool ends_wait(const struct store *store)
 {
-	return store->scrub.is_urgent || store->scrub.is_stopping;
+	return store->scrub.is_stopping ||
+	       (store->scrub.is_urgent && is_unchanged_since(store, store->scrub.revision));
 }
 
 static bool ends_interval(const struct store *store)
@@ -131,6 +146,7 @@ void store_scrub_rest(struct store *store)
 
 void store_scrub_pause(struct store *store)
 {
+	store->scrub.skips_rests = true;
 	sleep_until(store, msec_monotonic() + PAUSE_MS, ends_pause);
 }
 
@@ -151,6 +167,8 @@ static bool await_pass(struct store *store, bool is_soon)
 			    ends_interval);
 	store_lock(store);
 	scrub->pass_revision = scrub->revision;
+	scrub->skips_rests = scrub->is_urgent;
+	scrub->is_urgent = false;
 	is_stopping = scrub->is_stopping;
 	store_unlock(store);
 	return !is_stopping;
@@ -165,14 +183,9 @@ static int make_pass(struct store *store)
 	if (!error)
 		report_success(store, began_ms);
 	else if (error == -EBADMSG)
-		report_damage(store, &why);
+		report_damage(store, store->scrub.pass_revision, &why);
 	else if (error != -ECANCELED)
 		log_warn("store", "the data check could not finish: %s", why.text);
-	store_lock(store);
-	if (store->scrub.is_urgent)
-		store->scrub.calm_until_ms = msec_monotonic() + CALM_MS;
-	store->scrub.is_urgent = false;
-	store_unlock(store);
 	return error;
 }
 
@@ -189,13 +202,26 @@ static void *run(void *store)
 void store_scrub_hurry(struct store *store)
 {
 	store_lock(store);
-	if (!store->scrub.report.is_damaged && msec_monotonic() >= store->scrub.calm_until_ms)
+	if (!store->scrub.report.is_damaged && msec_monotonic() >= store->scrub.calm_until_ms) {
 		store->scrub.is_urgent = true;
-	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+		store->scrub.calm_until_ms = msec_monotonic() + CALM_MS;
+	}
+	store_scrub_wake(store);
 	store_unlock(store);
 }
 
 /* ---- changes by the workers ---- */
+
+void store_scrub_wake(struct store *store)
+{
+	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+}
+
+void store_scrub_note_installed(struct store *store)
+{
+	store->scrub.is_urgent |= store->scrub.report.is_damaged;
+	store->scrub.report.is_damaged = false;
+}
 
 void store_scrub_await_open(struct store *store)
 {
@@ -207,7 +233,7 @@ static void count_change(struct store *store)
 {
 	store_lock(store);
 	store->scrub.revision++;
-	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+	store_scrub_wake(store);
 	store_unlock(store);
 }
 
@@ -250,7 +276,7 @@ void store_scrub_stop(struct store *store)
 		return;
 	store_lock(store);
 	store->scrub.is_stopping = true;
-	ASSERT(pthread_cond_signal(&store->scrub.wake) == 0);
+	store_scrub_wake(store);
 	store_unlock(store);
 	ASSERT(pthread_join(store->scrub.thread, NULL) == 0);
 	store->scrub.has_thread = false;

@@ -16,7 +16,8 @@
  * Invariants:
  *  1. A pass reports damage only if it finds some twice, each time after reading the disk.
  *  2. A lock, a permission or a lack of resources is not damage. It postpones the pass.
- *  3. A report of damage lasts until a whole pass finds none.
+ *  3. A report of damage lasts until a whole pass finds none, or a new generation is installed.
+ *     That generation is then checked at once.
  *  4. The thread holds no read transaction while it rests.
  */
 struct store_scrub_report {

@@ -30,6 +30,7 @@ struct store_scrub {
 	int64_t working_since_us;
 	msec_t names_due_ms;
 	uint64_t pass_revision;
+	bool skips_rests; /* The pass is urgent, or has a finding. */
 
 	/* These are under the store's mutex. */
 	pthread_cond_t wake;
@@ -38,7 +39,7 @@ struct store_scrub {
 	uint64_t files_revision;
 	uint64_t revision; /* It counts truncations and generations twice, and is odd during one. */
 	bool is_stopping;
-	bool is_urgent;
+	bool is_urgent;       /* The next pass is to begin at once. */
 	msec_t calm_until_ms; /* store_scrub_hurry does nothing before this time. */
 	struct store_scrub_report report;
 };
@@ -54,6 +55,9 @@ void store_scrub_note_held(struct store *store, enum store_held which, const str
 /* Call these around a truncation and around the beginning of a generation. They cancel a pass. */
 void store_scrub_begin_change(struct store *store);
 void store_scrub_end_change(struct store *store);
+/* With the mutex held: a new generation is valid; the files of another have been removed. */
+void store_scrub_note_installed(struct store *store);
+void store_scrub_wake(struct store *store);
 /* Call this after a segment has left the store's list, and before its files are removed. */
 void store_scrub_await_open(struct store *store);
 

@@ -40,18 +40,27 @@ struct target {
 	struct store_tree_db file; /* Other targets than the tree use only its db. */
 };
 
-/* Return whether the pass goes on, and the store still needs the target. */
-static bool is_current(const struct target *target)
+/* Return whether the target is a segment that the store no longer needs. */
+static bool is_retired(const struct target *target)
 {
 	struct store *store = target->store;
 	bool is_so;
 
 	store_lock(store);
-	is_so = store_scrub_is_wanted(store) &&
-		(target->first_zxid == 0 ||
-		 (store->segment_count > 0 && store->segments[0].first_zxid <= target->first_zxid));
+	is_so = target->first_zxid != 0 &&
+		(store->segment_count == 0 || store->segments[0].first_zxid > target->first_zxid);
 	store_unlock(store);
 	return is_so;
+}
+
+static bool is_current(const struct target *target)
+{
+	bool is_wanted;
+
+	store_lock(target->store);
+	is_wanted = store_scrub_is_wanted(target->store);
+	store_unlock(target->store);
+	return is_wanted && !is_retired(target);
 }
 
 /* ---- the rows ---- */
@@ -70,7 +79,7 @@ static int check_state_row(struct target *target, struct error *ret_error)
 {
 	struct store_state_row row;
 
-	return store_state_read(&target->store->dir, &row, ret_error);
+	return store_state_read_from(&target->file.db, &row, ret_error);
 }
 
 static int check_tree_rows(struct target *target, struct error *ret_error)
@@ -155,13 +164,17 @@ static int run_guarded(struct target *target, step_fn *step, struct error *ret_e
 
 static int check_btrees(struct target *target, struct error *ret_error)
 {
-	return store_db_check(&target->file.db, ret_error);
+	return target->check_rows == check_tree_rows
+		       ? store_tree_check_structure(&target->file, ret_error)
+		       : store_db_check(&target->file.db, ret_error);
 }
 
 static int check_structure(struct target *target, struct error *ret_error)
 {
-	int error = store_live_check_wal(&target->file.db, ret_error);
+	int error = store_live_check_header(&target->file.db, ret_error);
 
+	if (!error)
+		error = store_live_check_wal(&target->file.db, ret_error);
 	return error ? error : run_guarded(target, check_btrees, ret_error);
 }
 
@@ -216,7 +229,9 @@ static int run_steps(struct target *target, struct error *ret_error)
 			store_scrub_rest(target->store);
 	}
 	/* A database that the store has given up or changed says nothing about the disk. */
-	return is_current(target) ? error : 0;
+	if (is_current(target))
+		return error;
+	return is_retired(target) ? 0 : -ECANCELED;
 }
 
 /* It frees the target's path. */

@@ -17,9 +17,9 @@
 #include "replica/store/store_tree.h"
 #include "replica/store/store_work.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
-/* With the mutex held. */
-static void add_void(struct store *store, uint32_t generation, uint32_t successor)
+void store_add_void(struct store *store, uint32_t generation, uint32_t successor)
 {
 	struct store_void *added = mem_zalloc(sizeof(*added));
 
@@ -75,7 +75,8 @@ int store_stage_install(struct store *store, const struct store_job *job, struct
 	if (error)
 		return error;
 	store_lock(store);
-	add_void(store, store->parked.generation, row.generation);
+	store_add_void(store, store->parked.generation, row.generation);
+	store_scrub_note_installed(store);
 	free(store->parked.segments);
 	store->parked = (struct store_parked_log){0};
 	store->next = STORE_NEXT_WANTED;
@@ -83,11 +84,34 @@ int store_stage_install(struct store *store, const struct store_job *job, struct
 	return 0;
 }
 
+/*
+ * The core takes the base for the zxid of the last snapshot that this server has received. So the
+ * old base stays, unless the new log lacks the tree's transaction. That log begins after job->zxid.
+ */
+int store_stage_renew(struct store *store, struct store_job *job, struct error *ret_error)
+{
+	const struct store_state_row *row = &store->state_db.row;
+	int error;
+
+	store_scrub_note_held(store, STORE_HELD_STATE, NULL);
+	error = store_state_replace(&store->state_db, &store->dir, ret_error);
+	if (error)
+		return error;
+	store_scrub_note_held(store, STORE_HELD_STATE, &store->state_db.db);
+	if (job->zxid < store->staged_state.base_zxid)
+		store->staged_state.base_zxid = number_min(row->base_zxid, job->zxid);
+	job->accepted_epoch = row->accepted_epoch;
+	job->current_epoch = row->current_epoch;
+	job->standing = (enum zab_standing)row->standing;
+	job->marks = row->marks;
+	return store_stage_install(store, job, ret_error);
+}
+
 void store_stage_abort(struct store *store)
 {
 	store_end_segment(store);
 	store_lock(store);
-	add_void(store, store->generation, 0);
+	store_add_void(store, store->generation, 0);
 	free(store->segments);
 	store->generation = store->parked.generation;
 	store->next = store->parked.next;
@@ -139,6 +163,7 @@ bool store_stage_work_on_void(struct store *store, int *ret_code, struct error *
 	store_lock(store);
 	list_remove(&first->link);
 	store_want_lacking(store);
+	store_scrub_wake(store);
 	store_unlock(store);
 	free(first);
 	store->events.notify(store->data);
@@ -183,9 +208,13 @@ static int write_batch(struct store *store, const struct store_stage_batch *batc
 	struct store_tree_db *tree = &store->staged_tree;
 	int error;
 
+	if (batch->is_checkpoint && store->events.before_tree)
+		store->events.before_tree(batch->rows->zxid, store->data);
 	error = open_staged_tree(store, batch->generation, ret_error);
 	if (!error)
 		error = store_tree_write(tree, batch->rows, ret_error);
+	if (!error && batch->syncs)
+		error = store_db_sync_filled(&tree->db, ret_error);
 	if (!error && batch->is_last)
 		error = store_db_end_filling(&tree->db, ret_error);
 	if (!error && batch->is_last)

@@ -18,6 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "replica/sqlite/store_resync.h"
 #include "replica/sqlite/store_wal.h"
@@ -180,13 +181,15 @@ static char *write_schema(const struct store_state_row *row)
 	int64_t values[NUMBER_COUNT];
 	struct buf sql;
 
-	ASSERT(row->marks.size == 0); /* a new store knows of no history */
 	get_values(row, values);
 	buf_init(&sql, SCHEMA_SIZE_MAX);
 	buf_printf(&sql, "%s; insert into state (id, " COLUMNS ") values (1", SCHEMA);
 	for (size_t i = 0; i < NUMBER_COUNT; i++)
 		buf_printf(&sql, ", %" PRId64, values[i]);
-	buf_append(&sql, ", x'')", sizeof(", x'')"));
+	buf_append_text(&sql, ", x'");
+	for (size_t i = 0; i < row->marks.size; i++)
+		buf_printf(&sql, "%02x", row->marks.bytes[i]);
+	buf_append(&sql, "')", sizeof("')"));
 	ASSERT(!sql.error);
 	return (char *)sql.data;
 }
@@ -208,17 +211,17 @@ int store_state_make(const struct store_dir *dir, const struct store_state_row *
 	return error;
 }
 
-static int check_values(const struct store_state_db *state, const int64_t values[NUMBER_COUNT],
+static int check_values(const struct store_db *db, const int64_t values[NUMBER_COUNT],
 			const struct store_marks *marks, struct error *ret_error)
 {
 	if (values[CHECKSUM] != checksum_of(values, CHECKSUM) ||
 	    values[ADDED_CHECKSUM_AT] != added_checksum_of(values, marks))
-		return store_db_damaged(&state->db, ret_error, "the row's checksum is wrong");
+		return store_db_damaged(db, ret_error, "the row's checksum is wrong");
 	if (values[STANDING_AT] < STORE_STANDING_UNKNOWN || values[STANDING_AT] > ZAB_COPY)
 		return error_set(ret_error, -ENOTSUP,
 				 "%s has the standing %" PRId64 ", which this zkfsd doesn't "
 				 "know: it was written by a newer one",
-				 state->db.path, values[STANDING_AT]);
+				 db->path, values[STANDING_AT]);
 	return 0;
 }
 
@@ -234,14 +237,15 @@ static void read_marks(sqlite3_stmt *statement, struct store_marks *ret_marks)
 		memcpy(ret_marks->bytes, stored.data, ret_marks->size);
 }
 
-static int read_row(struct store_state_db *state, const char *sql, struct error *ret_error)
+static int read_row(struct store_db *db, const char *sql, struct store_state_row *ret_row,
+		    struct error *ret_error)
 {
 	struct store_marks marks;
 	int64_t values[NUMBER_COUNT];
 	sqlite3_stmt *statement;
 	int error;
 
-	error = store_db_prepare(&state->db, sql, &statement, ret_error);
+	error = store_db_prepare(db, sql, &statement, ret_error);
 	if (error)
 		return error;
 	switch (sqlite3_step(statement)) {
@@ -249,24 +253,23 @@ static int read_row(struct store_state_db *state, const char *sql, struct error 
 		for (int i = 0; i < NUMBER_COUNT; i++)
 			values[i] = sqlite3_column_int64(statement, i);
 		read_marks(statement, &marks);
-		error = check_values(state, values, &marks, ret_error);
+		error = check_values(db, values, &marks, ret_error);
 		if (!error)
-			set_row(&state->row, values, &marks);
+			set_row(ret_row, values, &marks);
 		break;
 	case SQLITE_DONE:
-		error = store_db_damaged(&state->db, ret_error, "its row is missing");
+		error = store_db_damaged(db, ret_error, "its row is missing");
 		break;
 	default:
-		error = store_db_refuse(&state->db, ret_error);
+		error = store_db_refuse(db, ret_error);
 	}
 	(void)sqlite3_finalize(statement);
 	return error;
 }
 
-static int count_added_columns(struct store_state_db *state, int64_t *ret_count,
-			       struct error *ret_error)
+static int count_added_columns(struct store_db *db, int64_t *ret_count, struct error *ret_error)
 {
-	return store_db_query_number(&state->db,
+	return store_db_query_number(db,
 				     "select count(*) from pragma_table_info('state') "
 				     "where name = 'standing'",
 				     ret_count, ret_error);
@@ -290,7 +293,7 @@ static int add_columns(struct store_state_db *state, struct error *ret_error)
 	char *add;
 	int error;
 
-	error = count_added_columns(state, &count, ret_error);
+	error = count_added_columns(&state->db, &count, ret_error);
 	if (error || count > 0)
 		return error;
 	error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
@@ -344,7 +347,8 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 	if (!error)
 		error = add_columns(state, ret_error);
 	if (!error)
-		error = read_row(state, "select " COLUMNS " from state where id = 1", ret_error);
+		error = read_row(&state->db, "select " COLUMNS " from state where id = 1",
+				 &state->row, ret_error);
 	if (!error)
 		error = store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_TRUNCATE, ret_error);
 	if (!error)
@@ -357,28 +361,55 @@ int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 	return error;
 }
 
+/*
+ * The old WAL may have the only copy of a promise, so it is removed after the rename. If a crash
+ * comes in between, SQLite applies it to the new file, with the same result as for the old one.
+ */
+int store_state_replace(struct store_state_db *state, const struct store_dir *dir,
+			struct error *ret_error)
+{
+	const struct store_state_row row = state->row;
+	char *path = store_dir_state(dir);
+	int error;
+
+	store_state_close(state);
+	error = store_state_make(dir, &row, ret_error);
+	if (!error)
+		error = store_dir_remove_beside(dir, path, ret_error);
+	if (!error && fsync(dir->data_fd) != 0)
+		error = error_of_file(ret_error, dir->data);
+	free(path);
+	return error ? error : store_state_open(state, dir, ret_error);
+}
+
+int store_state_read_from(struct store_db *db, struct store_state_row *ret_row,
+			  struct error *ret_error)
+{
+	char *with_defaults = mem_printf("select " FIRST_COLUMNS ", %d, 0, 0, %" PRIu32
+					 ", x'' from state where id = 1",
+					 STORE_STANDING_UNKNOWN, checksum_of_defaults());
+	int64_t count;
+	int error = count_added_columns(db, &count, ret_error);
+
+	if (!error)
+		error = read_row(db,
+				 count > 0 ? "select " COLUMNS " from state where id = 1"
+					   : with_defaults,
+				 ret_row, ret_error);
+	free(with_defaults);
+	return error;
+}
+
 int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
 		     struct error *ret_error)
 {
 	char *path = store_dir_state(dir);
-	char *with_defaults = mem_printf("select " FIRST_COLUMNS ", %d, 0, 0, %" PRIu32
-					 ", x'' from state where id = 1",
-					 STORE_STANDING_UNKNOWN, checksum_of_defaults());
-	struct store_state_db state = {0};
-	int64_t count;
-	int error = store_db_open_read_only(&state.db, path, ret_error);
+	struct store_db db;
+	int error = store_db_open_read_only(&db, path, ret_error);
 
 	if (!error)
-		error = count_added_columns(&state, &count, ret_error);
-	if (!error)
-		error = read_row(&state,
-				 count > 0 ? "select " COLUMNS " from state where id = 1"
-					   : with_defaults,
-				 ret_error);
-	if (!error)
-		*ret_row = state.row;
-	store_state_close(&state);
-	free(with_defaults);
+		error = store_state_read_from(&db, ret_row, ret_error);
+	store_db_close(&db);
 	free(path);
 	return error;
 }

@@ -48,9 +48,15 @@ int store_state_make(const struct store_dir *dir, const struct store_state_row *
  */
 int store_state_open(struct store_state_db *state, const struct store_dir *dir,
 		     struct error *ret_error);
+/* Replace the open database with a new file that has the same row. The old one is not read. */
+int store_state_replace(struct store_state_db *state, const struct store_dir *dir,
+			struct error *ret_error);
 /* Reads the row, as any zkfsd left it, and changes nothing. A server may be running. */
 int store_state_read(const struct store_dir *dir, struct store_state_row *ret_row,
 		     struct error *ret_error);
+/* The same through an open connection. */
+int store_state_read_from(struct store_db *db, struct store_state_row *ret_row,
+			  struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_state_close(struct store_state_db *state);
 

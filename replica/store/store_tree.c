@@ -318,6 +318,16 @@ void store_tree_close(struct store_tree_db *tree)
 	*tree = (struct store_tree_db){0};
 }
 
+int store_tree_check_structure(struct store_tree_db *tree, struct error *ret_error)
+{
+	sqlite3_stmt *statement = NULL;
+	int error = store_db_prepare(&tree->db, "select " STORE_ZNODE_COLUMNS " from znode",
+				     &statement, ret_error);
+
+	(void)sqlite3_finalize(statement); /* It has not run. */
+	return error ? error : store_db_check(&tree->db, ret_error);
+}
+
 /* ---- writing ---- */
 
 int store_tree_finish_resync(struct store_tree_db *tree, struct error *ret_error)

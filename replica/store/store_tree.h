@@ -91,6 +91,9 @@ int store_tree_set_cache(struct store_tree_db *tree, int size_kib, struct error 
 int store_tree_load(struct store_tree_db *tree, const struct store_loader *loader, void *data,
 		    struct error *ret_error);
 
+/* Check what a load does not: the b-trees, and the view that snapshots use. */
+int store_tree_check_structure(struct store_tree_db *tree, struct error *ret_error);
+
 /* The column acl: null, or the count as on the wire and the elements. False for anything else. */
 bool store_split_acl(struct bytes acl, struct zk_acls *ret_acls);
 

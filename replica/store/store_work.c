@@ -232,7 +232,8 @@ static struct store_job *first_job(const struct store *store)
 	struct list *first = list_first(&store->jobs);
 	struct store_job *job = first ? list_item(first, struct store_job, link) : NULL;
 
-	if (job && job->type == STORE_JOB_INSTALL && store->whole_generation != job->generation)
+	if (job && (job->type == STORE_JOB_INSTALL || job->type == STORE_JOB_RENEW) &&
+	    store->whole_generation < job->generation)
 		return NULL;
 	if (job && waits_for_company(store, job))
 		return NULL;
@@ -318,6 +319,8 @@ static int do_job(struct store *store, struct store_job *job, struct error *ret_
 		return store_truncate_log(store, job->zxid, ret_error);
 	case STORE_JOB_INSTALL:
 		return store_stage_install(store, job, ret_error);
+	case STORE_JOB_RENEW:
+		return store_stage_renew(store, job, ret_error);
 	case STORE_JOB_CHORE:
 		return job->chore->run(job->chore, ret_error);
 	case STORE_JOB_BEGIN:

@@ -12,6 +12,7 @@
 #include "replica/store/store_dir.h"
 #include "replica/store/store_lag.h"
 #include "replica/store/store_recover.h"
+#include "replica/store/store_repair.h"
 #include "replica/store/store_scrub_impl.h"
 #include "replica/store/store_segment.h"
 #include "replica/store/store_spare.h"
@@ -34,6 +35,7 @@ enum store_job_type {
 	STORE_JOB_TRUNCATE,   /* drop the log above zxid */
 	STORE_JOB_BEGIN,      /* the log is now that of generation, behind zxid */
 	STORE_JOB_INSTALL,    /* that one, and the epochs, become valid */
+	STORE_JOB_RENEW,      /* The same, but with a new state.db that has the old epochs. */
 	STORE_JOB_ABORT,      /* the log is again that of the valid generation */
 	STORE_JOB_CHORE,
 };
@@ -88,7 +90,17 @@ struct store_stage_batch {
 	uint32_t generation;
 	size_t size;
 	bool is_last;
+	bool syncs;
+	bool is_checkpoint; /* before_tree is called for it. */
 	struct store_writeout *rows;
+};
+
+struct store_repair {
+	enum store_repair_phase phase;
+	uint32_t generation;
+	zxid_t zxid; /* While SWITCHING, this and the digest are those of the new tree. */
+	uint64_t digest;
+	size_t unsynced_size;
 };
 
 /*
@@ -140,6 +152,7 @@ struct store {
 	zxid_t valid_appended_zxid; /* of the valid generation meanwhile */
 	struct store_lag_meter staged_lag;
 	struct store_stage_batch *filling; /* NULL: none */
+	struct store_repair repair;
 
 	/* the log worker's; the loop thread's before the start and after the end */
 	struct store_state_db state_db;
@@ -180,7 +193,7 @@ struct store {
 	bool keeps_log; /* after kept_zxid, even where the tree has passed it (store_tail.h) */
 	zxid_t kept_zxid;
 	struct store_parked_log parked;
-	uint32_t whole_generation; /* whose staged tree is durable, all of it */
+	uint32_t whole_generation; /* the last whose staged tree is durable, all of it */
 	bool is_stopping;
 	/* under the mutex: done, and not told yet */
 	/* Their memory is used again: one batch is filled while the other is written. */
@@ -218,6 +231,12 @@ static inline struct store_job *store_open_job(const struct store *store)
 	return last->type == STORE_JOB_BATCH ? last : NULL;
 }
 
+/* Return whether the workers have two generations in hand. The mutex is held. */
+static inline bool store_is_changing_generation(const struct store *store)
+{
+	return store->parked.generation != 0 || !list_is_empty(&store->voids);
+}
+
 /* The log worker is to take what there is; with the mutex held. */
 void store_wake_to_commit(struct store *store);
 
@@ -252,6 +271,8 @@ void store_want_lacking(struct store *store);
 
 /* With the mutex held: memory for a job, behind the others; wake the worker when it is filled. */
 struct store_job *store_new_job(struct store *store, enum store_job_type type);
+/* With the mutex held: add a transaction to the last job, or to a new one. */
+void store_queue_txn(struct store *store, zxid_t zxid, struct bytes txn, zxid_t committed);
 /* A job that makes epochs durable; store_state has them from this call on. */
 struct store_job *store_new_epochs_job(struct store *store, enum store_job_type type,
 				       const struct store_epochs *epochs);
@@ -260,9 +281,13 @@ void store_job_free(struct store_job *job);
 
 /* ---- generations: the workers' side (store_stage.c) ---- */
 
+/* With the mutex held: have that generation removed. */
+void store_add_void(struct store *store, uint32_t generation, uint32_t successor);
+
 /* The log worker's. */
 void store_stage_begin(struct store *store, const struct store_job *job);
 int store_stage_install(struct store *store, const struct store_job *job, struct error *ret_error);
+int store_stage_renew(struct store *store, struct store_job *job, struct error *ret_error);
 void store_stage_abort(struct store *store);
 
 /* The tree worker's: true if there was something to do. */
@@ -277,5 +302,19 @@ void store_stage_batch_free(struct store_stage_batch *batch);
 /* INSTALL was done: what was staged is what is valid. */
 void store_tell_installed(struct store *store);
 void store_release_generations(struct store *store);
+
+/* Return the batch that is being filled, or a new one. */
+struct store_stage_batch *store_open_batch(struct store *store, uint32_t generation);
+void store_hand_over_batch(struct store *store);
+/* Copy the change into that batch, and hand over a full one. Return the size of the change. */
+size_t store_stage_change(struct store *store, uint32_t generation,
+			  const struct tree_change *change);
+/* Drop the waiting rows of that generation and of later ones. */
+void store_drop_batches(struct store *store, uint32_t generation);
+
+/* ---- repairs (store_repair.c) ---- */
+
+/* RENEW was done. */
+void store_tell_repaired(struct store *store);
 
 #endif

@@ -27,6 +27,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/tree.c %D%/tree.h \
 	%D%/tree_bound.h \
 	%D%/tree_impl.h \
+	%D%/tree_copy.c %D%/tree_copy.h \
 	%D%/tree_difference.c \
 	%D%/tree_digest.c %D%/tree_digest.h \
 	%D%/tree_observer.c %D%/tree_observer.h \

@@ -101,6 +101,9 @@ const struct znode *tree_next_beside(const struct znode *znode, const struct zno
 void tree_walks_avoid(struct tree *tree, const struct znode *leaf);
 void tree_walks_cut(struct tree *tree);
 
+/* Describe the znode as a TREE_ZNODE_PUT, whose path is built in that buffer. */
+void tree_show_znode(const struct znode *znode, struct buf *path, struct tree_change *change);
+
 /* ---- tree_observer.c ---- */
 
 /* Show the observer, if there is one, what is about to change. A null path is looked up. */

@@ -27,7 +27,7 @@ uint64_t tree_change_size(const struct tree *tree)
 	return tree->changes.size;
 }
 
-static void show_znode(const struct znode *znode, struct buf *path, struct tree_change *change)
+void tree_show_znode(const struct znode *znode, struct buf *path, struct tree_change *change)
 {
 	*change = (struct tree_change){
 		.type = TREE_ZNODE_PUT,
@@ -45,7 +45,7 @@ static void show_slot(const struct change_slot *slot, struct buf *path, struct t
 	*change = (struct tree_change){0};
 	switch (slot->type) {
 	case SLOT_ZNODE:
-		show_znode(slot->znode, path, change);
+		tree_show_znode(slot->znode, path, change);
 		break;
 	case SLOT_ZNODE_DELETED:
 		change->type = TREE_ZNODE_DELETED;

@@ -308,7 +308,9 @@ static bool is_voting(const void *data, int64_t sid)
 {
 	const struct election_peer *peer = election_find_peer(data, sid);
 
-	return peer && peer->looking.is_present && peer->looking.vote.zxid != -1;
+	return peer && peer->reach != ELECTION_UNREACHABLE &&
+	       (peer->looking.is_present ? peer->looking.vote.zxid != -1
+					 : peer->out_of_election.is_present);
 }
 
 /*

@@ -56,6 +56,11 @@ zxid_t zab_appended(const struct zab *zab)
 	return history_last(zab->is_staging ? &zab->staged : &zab->history);
 }
 
+const struct history *zab_recent_log(const struct zab *zab)
+{
+	return &zab->history;
+}
+
 static void note_mark(struct zab *zab, zxid_t zxid, const struct blob *txn)
 {
 	struct mark mark;

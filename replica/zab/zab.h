@@ -271,6 +271,8 @@ void zab_set_contradicted(struct zab *zab, zxid_t zxid);
 /* Whether this server's tree is disputed (zab/digests.h), or the server is even a suspect. */
 bool zab_has_diverged(const struct zab *zab);
 bool zab_is_suspect(const struct zab *zab);
+/* Return the end of the valid log, with at least all that follows the stored tree. */
+const struct history *zab_recent_log(const struct zab *zab);
 
 /* ---- the application ---- */
 

@@ -96,7 +96,7 @@ static int verify(const struct config *config, const struct arguments *arguments
 
 	if (!error) {
 		say(databases, &summary);
-		error = verify_rest_of_store(databases, ret_error);
+		error = verify_rest_of_store(databases, false, ret_error);
 	}
 	free(databases);
 	return store_advise(error, ret_error);
@@ -131,7 +131,7 @@ static int verify_source(const char *name)
 					     .session_count = tree_session_count(source.tree)});
 		say_time(restore_source_time_ms(&source));
 		tree_free(source.tree);
-		error = verify_rest_of_store(path, &why);
+		error = verify_rest_of_store(path, true, &why);
 	}
 	if (error)
 		fprintf(stderr, "zkfsd: %s\n", why.text);

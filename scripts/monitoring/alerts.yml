@@ -124,10 +124,18 @@ groups:
 
       - alert: ZkfsDataDamaged
         expr: zkfs_data_damaged == 1
+        for: 2m
         labels: {severity: critical}
         annotations:
           summary: "The stored data of {{ $labels.instance }} is damaged."
           description: "Before you stop that server, read 'Damaged data' in zkfsd-operations(7)."
+
+      - alert: ZkfsDataRepaired
+        expr: zkfs_data_repairs > min_over_time(zkfs_data_repairs[1d])
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged files."
+          description: "Check the health of its disk."
 
       # The age is absent until the first check after a start has passed.
       - alert: ZkfsDataCheckOverdue

@@ -7,6 +7,8 @@ EXTRA_DIST += \
 	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \
 	%D%/crowd.py \
+	%D%/damage.py \
+	%D%/damage.sh \
 	%D%/day.sh \
 	%D%/ensemble-load.py \
 	%D%/ensemble.sh \

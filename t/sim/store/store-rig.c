@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "replica/store/store_convert.h"
+#include "replica/store/store_repair.h"
 #include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -21,7 +22,7 @@ enum {
 	EPOCH_LENGTH = 37,
 	PATH_COUNT = 12,
 	SESSION_COUNT = 3,
-	TXN_SIZE_MAX = 600,
+	SMALL_SIZE_MAX = 600,
 	/* Every so often a value that takes more than one page. */
 	LARGE_EVERY = 31,
 	LARGE_SIZE = 9000,
@@ -63,7 +64,7 @@ static void make_bytes(struct buf *buf, unsigned n, unsigned branch, size_t size
 
 static size_t txn_size(unsigned n)
 {
-	return n % LARGE_EVERY == 0 ? LARGE_SIZE : n * 7919 % TXN_SIZE_MAX;
+	return n % LARGE_EVERY == 0 ? LARGE_SIZE : n * 7919 % SMALL_SIZE_MAX;
 }
 
 /* Transaction n puts or deletes this path. */
@@ -454,8 +455,10 @@ bool rig_has_loaded(const struct rig *rig, const struct rig_history *history)
 
 	if (history->generation == 0)
 		epochs_min = history->epochs_set; /* they came with it */
-	if (history->generation ? state->generation != history->generation
-				: state->generation == rig->before.generation)
+	if (history->generation
+		    ? state->generation < history->generation ||
+			      (state->generation > history->generation && !history->is_repaired)
+		    : state->generation == rig->before.generation)
 		return false;
 	for (unsigned n = 1; n < RIG_NUMBERS_MAX && n <= rig->loaded; n++)
 		if (rig->loaded_branches[n] >= 0 &&
@@ -476,6 +479,7 @@ static void choose_history(struct rig *rig)
 	rig->has_before = false;
 	rig->is_staging = false;
 	rig->is_installing = false;
+	rig->now.is_repaired = false;
 }
 
 /* What was loaded is what is known from now on. */
@@ -576,7 +580,7 @@ void rig_append(struct rig *rig, unsigned count)
 	buf_release(&bytes);
 }
 
-static void add_change(const struct rig *rig, struct store_writeout *writeout, unsigned n)
+static void add_change(const struct rig *rig, unsigned n, tree_change_fn *add, void *data)
 {
 	char path[16];
 	struct buf bytes;
@@ -587,7 +591,7 @@ static void add_change(const struct rig *rig, struct store_writeout *writeout, u
 	change.type = is_delete(n) ? TREE_ZNODE_DELETED : TREE_ZNODE_PUT;
 	change.is_new = !path_exists(path_of(n), n - 1);
 	change.blob = is_delete(n) ? NULL : blob_new(change.row.data);
-	store_writeout_add(writeout, &change);
+	add(data, &change);
 	blob_unref(change.blob);
 	if (touches_session(n)) {
 		change = (struct tree_change){
@@ -596,7 +600,7 @@ static void add_change(const struct rig *rig, struct store_writeout *writeout, u
 			.session_id = session_of(n),
 			.timeout_ms = (int32_t)n,
 		};
-		store_writeout_add(writeout, &change);
+		add(data, &change);
 	}
 	buf_release(&bytes);
 }
@@ -606,9 +610,49 @@ void rig_write_tree(struct rig *rig, unsigned n)
 	struct store_writeout *writeout = store_writeout_new(rig_zxid(n), digest_of(rig, n));
 
 	for (unsigned i = rig->now.tree_written + 1; i <= n; i++)
-		add_change(rig, writeout, i);
+		add_change(rig, i, store_writeout_add, writeout);
 	rig->now.tree_written = n;
 	store_write_tree(rig->store, writeout);
+}
+
+/* ---- repairs ---- */
+
+void rig_begin_repair(struct rig *rig)
+{
+	if (store_repair_phase(rig->store) != STORE_REPAIR_NONE ||
+	    store_repair_begin(rig->store, &rig->why) < 0)
+		return;
+	for (unsigned i = 1; i <= rig->now.tree_written; i++)
+		add_change(rig, i, store_repair_add, rig->store);
+}
+
+bool rig_finish_repair(struct rig *rig, unsigned n)
+{
+	unsigned base = n - n % 3; /* The log in memory may have the tree's transaction, or not. */
+	struct history log;
+	struct buf bytes;
+
+	if (store_repair_phase(rig->store) != STORE_REPAIR_COPYING || rig->has_before ||
+	    !store_repair_is_ready(rig->store))
+		return false;
+	history_init(&log, rig_zxid(base));
+	buf_init(&bytes, LARGE_SIZE + 2);
+	for (unsigned i = base + 1; i <= rig->now.appended; i++) {
+		struct blob *txn;
+
+		make_bytes(&bytes, i, branch_of(rig, i), txn_size(i));
+		txn = blob_new(buf_bytes(&bytes));
+		history_append(&log, rig_zxid(i), txn);
+		blob_unref(txn);
+	}
+	buf_release(&bytes);
+	for (unsigned i = rig->now.tree_written + 1; i <= n; i++)
+		add_change(rig, i, store_repair_add, rig->store);
+	rig->now.tree_written = n;
+	rig->now.is_repaired = true;
+	store_repair_finish(rig->store, rig_zxid(n), digest_of(rig, n), &log);
+	history_release(&log);
+	return true;
 }
 
 /* ---- truncations and generations ---- */

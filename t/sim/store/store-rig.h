@@ -29,6 +29,7 @@ struct rig_history {
 	unsigned epochs_set;
 	unsigned epochs_durable;
 	uint32_t generation;               /* 0: another than that of before */
+	bool is_repaired;                  /* A repair may have made a later generation valid. */
 	uint8_t branches[RIG_NUMBERS_MAX]; /* of each transaction; 0 for all beyond */
 };
 
@@ -88,6 +89,11 @@ void rig_begin_generation(struct rig *rig, unsigned base);
 /* Epochs are set as by rig_set_epochs. */
 void rig_install_generation(struct rig *rig);
 void rig_abort_generation(struct rig *rig);
+
+/* Begin a repair if that is possible, and copy the last tree that was handed over. */
+void rig_begin_repair(struct rig *rig);
+/* Finish it with the tree at transaction n. Return false if that is not possible yet. */
+bool rig_finish_repair(struct rig *rig, unsigned n);
 
 /* What is known of the history that appends go to; what was loaded, as far as it shows. */
 bool rig_has_loaded(const struct rig *rig, const struct rig_history *history);

@@ -266,11 +266,43 @@ static void live_round(struct rig *rig, struct prng *prng)
 		store_poll(rig->store);
 }
 
+/* If it is set, a life has a repair before about every other round. */
+static bool has_repairs;
+static unsigned repair_count;
+
+/* The repair is left in any phase, so that the next round meets it there. */
+static void repair_some(struct rig *rig, struct prng *prng)
+{
+	unsigned first = rig->now.tree_written;
+
+	if (rig->has_before)
+		return;
+	rig_begin_repair(rig);
+	append_some(rig, prng);
+	for (uint64_t tries = prng_below(prng, 5); tries > 0 && !rig->has_failed; tries--) {
+		unsigned n = first + (unsigned)prng_below(prng, rig->now.appended - first + 1);
+
+		if (rig_finish_repair(rig, n)) {
+			repair_count++;
+			if (rig->now.durable == rig->now.appended && prng_below(prng, 2))
+				rig_begin_generation(rig, n + 2);
+			break;
+		}
+		rig_work(rig);
+		rig_append(rig, (unsigned)prng_below(prng, 2));
+	}
+	step_some(rig, prng);
+	if (rig->is_staging)
+		end_generation(rig, prng);
+}
+
 static void live(struct rig *rig, struct prng *prng, bool is_of_ensemble, unsigned rounds)
 {
 	if (!rig->store && rig_open(rig) != 0)
 		(void)expect(may_fail || crash_disk_is_down(), rig, "open");
 	for (unsigned i = 0; i < rounds && rig->store && !rig->has_failed; i++) {
+		if (has_repairs && prng_below(prng, 2))
+			repair_some(rig, prng);
 		if (is_of_ensemble)
 			live_round_of_ensemble(rig, prng);
 		else
@@ -415,6 +447,15 @@ static void test_every_crash_is_survived(void **state)
 		      wals_kept, truncations, installations, abortions);
 	assert_true(wals_kept > 100 / stride);
 	assert_true(truncations > 0 && installations > 0 && abortions > 0);
+}
+
+static void test_every_crash_of_a_repair_is_survived(void **state)
+{
+	has_repairs = true;
+	for (unsigned seed = 1; seed <= seed_count() / 2; seed++)
+		crash_must_be_survived(seed);
+	has_repairs = false;
+	assert_true(repair_count > 100 / stride);
 }
 
 /* ---- a change that fails ---- */
@@ -722,6 +763,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_crash_is_survived),
+		cmocka_unit_test(test_every_crash_of_a_repair_is_survived),
 		cmocka_unit_test(test_a_failed_change_is_the_end),
 		cmocka_unit_test(test_a_failed_sync_loses_nothing_later),
 		cmocka_unit_test(test_a_log_without_sync_shows),

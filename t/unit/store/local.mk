@@ -12,6 +12,7 @@ unit_tests += \
 	%D%/test-store-log-place \
 	%D%/test-store-others \
 	%D%/test-store-plain \
+	%D%/test-store-repair \
 	%D%/test-store-standing \
 	%D%/test-store-tree \
 	%D%/test-store-tree-worker

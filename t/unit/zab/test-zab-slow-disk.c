@@ -82,6 +82,32 @@ static void a_stuck_tree_moves_the_leadership_only_to_a_sound_one(void **state)
 	assert_in_range(cluster_leader(&cluster, 3), 1, 2);
 }
 
+static void report_damage(int64_t sid)
+{
+	struct ensemble_checkup checkup = {.freshness = ENSEMBLE_CURRENT};
+
+	ensemble_add_warning(&checkup, bytes_of_text(ENSEMBLE_KIND_DAMAGE), bytes_of_text("x"));
+	zab_set_checkup(core(sid)->zab, &checkup);
+	run_for(5000);
+}
+
+static void a_leader_that_cannot_send_its_data_hands_over_to_a_sound_member(void **state)
+{
+	report_damage(1);
+	report_damage(3);
+	assert_int_equal(cluster_leader(&cluster, 3), 3);
+	zab_note_unreadable(core(3)->zab);
+	run_for(2000);
+	assert_int_equal(cluster_leader(&cluster, 3), 2);
+	report_damage(2);
+	for (int i = 0; i < 5; i++) {
+		zab_note_unreadable(core(2)->zab);
+		run_for(1000);
+	}
+	assert_int_equal(times_said(2, "no follower can take over"), 1);
+	assert_int_equal(cluster_leader(&cluster, 3), 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, tear_down)
 
 int main(void)
@@ -91,6 +117,7 @@ int main(void)
 		TEST(a_leader_whose_every_sync_is_slow_stays),
 		TEST(a_slow_leader_stays_if_the_others_need_it),
 		TEST(a_stuck_tree_moves_the_leadership_only_to_a_sound_one),
+		TEST(a_leader_that_cannot_send_its_data_hands_over_to_a_sound_member),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

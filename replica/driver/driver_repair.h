@@ -1,0 +1,33 @@
+#ifndef REPLICA_DRIVER_REPAIR_H
+#define REPLICA_DRIVER_REPAIR_H
+
+#include "replica/driver/driver_impl.h"
+#include "replica/store/store_repair.h"
+#include "replica/tree/tree_copy.h"
+
+/* When the scrub has found damage, the server writes new files from its memory (store_repair.h). */
+
+/* A disk that needs more repairs than this in a day does not keep what is written to it. */
+enum { DRIVER_REPAIRS_MAX = 3 };
+
+struct driver_repair {
+	enum store_repair_phase phase; /* The store had this phase at the end of the last turn. */
+	struct tree_copy copy;         /* It is in use while the phase is COPYING. */
+	msec_t due_ms;                 /* The driver next looks for damage at this time. */
+	msec_t began_ms;
+	bool pauses_writes;
+	uint32_t bad_memory_generation; /* The tree in memory was damaged in this generation. */
+	bool has_looked_at_stop;
+	bool has_logged_obstacle;
+	uint64_t count;
+	msec_t ended_ms[DRIVER_REPAIRS_MAX]; /* These are the last repairs, the newest first. */
+};
+
+/* Call this once in a turn, before driver_write_tree. */
+void driver_tend_repair(struct driver *driver);
+/* Call this before the store is closed. */
+void driver_end_repair(struct driver *driver);
+/* Return the number of repairs in the last 24 hours. */
+size_t driver_count_recent_repairs(const struct driver *driver);
+
+#endif

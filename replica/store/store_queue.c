@@ -1,0 +1,130 @@
+/* The loop thread queues the log worker's jobs here. */
+#include <errno.h>
+#include <string.h>
+
+#include "replica/store/store_work.h"
+#include "src/base/mem.h"
+
+struct store_job *store_new_job(struct store *store, enum store_job_type type)
+{
+	struct store_job *job = store->free_jobs[0];
+
+	store->free_jobs[0] = store->free_jobs[1];
+	store->free_jobs[1] = NULL;
+	if (!job) {
+		job = mem_zalloc(sizeof(*job));
+		store_batch_init(&job->batch);
+	}
+	job->type = type;
+	store_batch_reset(&job->batch, store->appended_zxid);
+	list_append(&store->jobs, &job->link);
+	store->jobs_in_hand++;
+	return job;
+}
+
+/* With the mutex held: the job that the transaction goes with. */
+static struct store_job *job_for(struct store *store, struct bytes txn)
+{
+	struct store_job *open = store_open_job(store);
+
+	if (!open || !store_batch_has_room(&open->batch, txn))
+		return store_new_job(store, STORE_JOB_BATCH);
+	return open;
+}
+
+void store_queue_txn(struct store *store, zxid_t zxid, struct bytes txn, zxid_t committed)
+{
+	struct store_job *job = job_for(store, txn);
+	size_t size_before = job->batch.txns.size;
+
+	store_batch_add(&job->batch, zxid, txn, committed);
+	store->queue_size += job->batch.txns.size - size_before;
+	store->appended_zxid = zxid;
+	gather_appended(&store->gather);
+}
+
+int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t committed)
+{
+	int error = 0;
+
+	ASSERT(store->is_loaded && zxid > store->appended_zxid && zxid > 0);
+	if (bytes_size(txn) > STORE_TXN_SIZE_MAX)
+		return -EMSGSIZE;
+	store_lock(store);
+	if (store->queue_size + bytes_size(txn) > STORE_QUEUE_SIZE_MAX) {
+		error = -ENOBUFS;
+	} else {
+		store_queue_txn(store, zxid, txn, committed);
+		if (!store->is_corked)
+			store_wake_to_commit(store);
+	}
+	store_unlock(store);
+	if (error)
+		return error;
+	store_lag_add(store->staged_generation ? &store->staged_lag : &store->lag, zxid,
+		      bytes_size(txn));
+	return 0;
+}
+
+size_t store_queue_size(struct store *store)
+{
+	size_t size;
+
+	store_lock(store);
+	size = store->queue_size;
+	store_unlock(store);
+	return size;
+}
+
+struct store_job *store_new_epochs_job(struct store *store, enum store_job_type type,
+				       const struct store_epochs *epochs)
+{
+	struct store_job *job = store_new_job(store, type);
+	size_t size = bytes_size(epochs->marks);
+
+	ASSERT(size <= STORE_MARKS_SIZE_MAX);
+	job->accepted_epoch = epochs->accepted_epoch;
+	job->current_epoch = epochs->current_epoch;
+	job->standing = epochs->standing;
+	job->marks.size = size;
+	if (size > 0)
+		memcpy(job->marks.bytes, epochs->marks.data, size);
+	store->state.accepted_epoch = job->accepted_epoch;
+	store->state.current_epoch = job->current_epoch;
+	store->state.standing = job->standing;
+	store->state.marks = job->marks;
+	return job;
+}
+
+void store_set_epochs(struct store *store, const struct store_epochs *epochs)
+{
+	ASSERT(store->is_loaded);
+	store_lock(store);
+	(void)store_new_epochs_job(store, STORE_JOB_EPOCHS, epochs);
+	store_wake(store, STORE_LOG_WORKER);
+	store_unlock(store);
+}
+
+void store_checkpoint_epochs(struct store *store)
+{
+	store_lock(store);
+	(void)store_new_job(store, STORE_JOB_CHECKPOINT); /* It has no fields. */
+	store_wake(store, STORE_LOG_WORKER);
+	store_unlock(store);
+}
+
+void store_truncate(struct store *store, zxid_t zxid)
+{
+	struct store_job *job;
+
+	ASSERT(store->is_loaded && store->staged_generation == 0);
+	ASSERT(zxid >= store->state.base_zxid && zxid >= store->handed_zxid &&
+	       zxid <= store->appended_zxid);
+	store->appended_zxid = zxid;
+	store_lag_cut(&store->lag, zxid);
+	store_lock(store);
+	job = store_new_job(store, STORE_JOB_TRUNCATE);
+	job->zxid = zxid;
+	store_wake(store, STORE_LOG_WORKER);
+	store_unlock(store);
+}

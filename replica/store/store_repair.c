@@ -1,0 +1,159 @@
+/* The workers' side of a repair is that of any new generation (store_stage.c). */
+#include "replica/store/store_repair.h"
+
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "replica/store/store_work.h"
+
+/* The new tree is synced in such steps, because commits of the log wait behind each sync. */
+enum { SYNC_SIZE = 16 << 20 };
+/* The transactions that are written again must leave space for appends in the queue. */
+enum { TAIL_SIZE_MAX = STORE_QUEUE_SIZE_MAX / 4 };
+
+enum store_repair_phase store_repair_phase(const struct store *store)
+{
+	return store->repair.phase;
+}
+
+static int check_directory(const char *path, int locked_fd, struct error *ret_error)
+{
+	struct stat named, locked;
+
+	if (stat(path, &named) < 0 || fstat(locked_fd, &locked) < 0)
+		return error_of_file(ret_error, path);
+	if (named.st_dev != locked.st_dev || named.st_ino != locked.st_ino)
+		return error_set(ret_error, -ESTALE, "%s has been replaced", path);
+	return 0;
+}
+
+int store_repair_begin(struct store *store, struct error *ret_error)
+{
+	bool is_changing;
+	int error;
+
+	ASSERT(store->is_loaded && store->repair.phase == STORE_REPAIR_NONE);
+	store_lock(store);
+	is_changing = store->staged_generation != 0 || store_is_changing_generation(store);
+	store_unlock(store);
+	if (is_changing)
+		return -EAGAIN;
+	error = check_directory(store->dir.data, store->dir.data_fd, ret_error);
+	if (!error)
+		error = check_directory(store->dir.log, store->dir.log_fd, ret_error);
+	if (error)
+		return error;
+	store->repair = (struct store_repair){
+		.phase = STORE_REPAIR_COPYING,
+		.generation = ++store->last_generation,
+	};
+	return 0;
+}
+
+/* ---- the tree ---- */
+
+static void sync_rows(struct store *store)
+{
+	store_open_batch(store, store->repair.generation)->syncs = true;
+	store_hand_over_batch(store);
+	store->repair.unsynced_size = 0;
+}
+
+void store_repair_add(void *data, const struct tree_change *change)
+{
+	struct store *store = data;
+
+	ASSERT(store->repair.phase == STORE_REPAIR_COPYING);
+	store->repair.unsynced_size += store_stage_change(store, store->repair.generation, change);
+	if (store->repair.unsynced_size >= SYNC_SIZE)
+		sync_rows(store);
+}
+
+bool store_repair_is_ready(struct store *store)
+{
+	bool is_written;
+
+	if (store->repair.unsynced_size > 0)
+		sync_rows(store);
+	store_lock(store);
+	is_written = store->stage_size == 0;
+	store_unlock(store);
+	return is_written && store->writeout_count == 0 && !store_has_chores(store);
+}
+
+/* ---- the end ---- */
+
+bool store_repair_can_finish(const struct store *store, zxid_t zxid, const struct history *log)
+{
+	return history_has(log, zxid) && history_last(log) == store->appended_zxid &&
+	       history_size_after(log, zxid) <= TAIL_SIZE_MAX;
+}
+
+/*
+ * The log worker takes these jobs in order, so later appends follow them in the new log. That log
+ * begins with the tree's own transaction if possible: see store_stage_renew.
+ */
+static void queue_switch(struct store *store, zxid_t zxid, const struct history *log)
+{
+	size_t first = history_after(log, zxid) - (zxid > log->base);
+	zxid_t previous_zxid = first > 0 ? history_at(log, first - 1)->zxid : log->base;
+	struct store_job *job;
+
+	store_lock(store);
+	job = store_new_job(store, STORE_JOB_BEGIN);
+	job->generation = store->repair.generation;
+	job->zxid = zxid;
+	store->appended_zxid = previous_zxid;
+	for (size_t i = first; i < log->count; i++)
+		store_queue_txn(store, history_at(log, i)->zxid,
+				blob_bytes(history_at(log, i)->txn), zxid);
+	job = store_new_job(store, STORE_JOB_RENEW);
+	job->generation = store->repair.generation;
+	job->zxid = previous_zxid;
+	store_wake(store, STORE_LOG_WORKER);
+	store_unlock(store);
+}
+
+void store_repair_finish(struct store *store, zxid_t zxid, uint64_t digest,
+			 const struct history *log)
+{
+	struct store_repair *repair = &store->repair;
+	struct store_stage_batch *last = store_open_batch(store, repair->generation);
+
+	ASSERT(repair->phase == STORE_REPAIR_COPYING && store->writeout_count == 0);
+	ASSERT(store_repair_can_finish(store, zxid, log));
+	last->is_last = last->is_checkpoint = true;
+	last->rows->zxid = zxid;
+	last->rows->digest = digest;
+	store_hand_over_batch(store);
+	queue_switch(store, zxid, log);
+	repair->phase = STORE_REPAIR_SWITCHING;
+	repair->zxid = store->handed_zxid = zxid;
+	repair->digest = digest;
+	store->writeout_count++;
+}
+
+void store_tell_repaired(struct store *store)
+{
+	struct store_repair *repair = &store->repair;
+
+	ASSERT(repair->phase == STORE_REPAIR_SWITCHING);
+	repair->phase = STORE_REPAIR_NONE;
+	store->state.generation = repair->generation;
+	store->state.tree_zxid = repair->zxid;
+	store->state.tree_digest = repair->digest;
+	store->writeout_count--;
+	store_lag_pass(&store->lag, repair->zxid);
+	store->events.tree_durable(repair->zxid, store->data);
+}
+
+void store_repair_abort(struct store *store)
+{
+	if (store->repair.phase != STORE_REPAIR_COPYING)
+		return;
+	store->repair.phase = STORE_REPAIR_NONE;
+	store_drop_batches(store, store->repair.generation);
+	store_lock(store);
+	store_add_void(store, store->repair.generation, 0);
+	store_unlock(store);
+}

@@ -1,0 +1,51 @@
+#ifndef REPLICA_STORE_STORE_REPAIR_H
+#define REPLICA_STORE_STORE_REPAIR_H
+
+#include "replica/quorum/history.h"
+#include "replica/store/store.h"
+
+/*
+ * A repair replaces all databases with a new generation that is written from memory. It reads none
+ * of the old files. Appends go on, and are reported as usual. The loop thread makes all calls.
+ *
+ *	store_repair_begin			COPYING: store_can_write_tree is false
+ *	store_repair_add			for each row, while store_can_stage
+ *	store_repair_is_ready			until it returns true
+ *	store_repair_add			for the changes since the last write-out
+ *	store_repair_finish(zxid, digest)	SWITCHING -> tree_durable(zxid)
+ *
+ * The old log is used until the finish. The log worker then waits for the new tree, writes the
+ * transactions after zxid again, and makes the new generation valid.
+ *
+ * Invariants:
+ *  1. A crash leaves the old generation with its damage, or the new one. Either has received
+ *     all that was reported durable.
+ *  2. The epochs, the standing and the marks do not change.
+ *  3. While it is COPYING, a new generation or store_close aborts the repair.
+ */
+enum store_repair_phase { STORE_REPAIR_NONE, STORE_REPAIR_COPYING, STORE_REPAIR_SWITCHING };
+
+enum store_repair_phase store_repair_phase(const struct store *store);
+
+/*
+ * Return -EAGAIN while a generation is being changed. Other errors say that a directory is no
+ * longer the one that the store has locked, as after the loss of a volume.
+ */
+int store_repair_begin(struct store *store, struct error *ret_error);
+
+/* This is a tree_change_fn. It copies the change. */
+void store_repair_add(void *store, const struct tree_change *change);
+
+/* Have the rows synced, so that the switch is short. notify comes when that is done. */
+bool store_repair_is_ready(struct store *store);
+
+/* Return whether log has all that was appended after zxid, and that is not too much to queue. */
+bool store_repair_can_finish(const struct store *store, zxid_t zxid, const struct history *log);
+/* Both of the above must have returned true. */
+void store_repair_finish(struct store *store, zxid_t zxid, uint64_t digest,
+			 const struct history *log);
+
+/* This does nothing unless the repair is COPYING. */
+void store_repair_abort(struct store *store);
+
+#endif

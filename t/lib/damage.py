@@ -1,0 +1,52 @@
+"""Damage to the files of a store.
+
+damage.py text FILE TEXT        flips a bit in each place that has the text
+damage.py zero FILE OFFSET      zeroes 512 bytes
+damage.py any SEED FILE...      damages one of the files, and says how
+"""
+import mmap
+import os
+import random
+import re
+import sys
+
+
+def flip(file, offset, bit=0):
+    byte = os.pread(file.fileno(), 1, offset)
+    if byte:
+        os.pwrite(file.fileno(), bytes([byte[0] ^ 1 << bit]), offset)
+
+
+def text(path, wanted):
+    with open(path, "r+b") as file, mmap.mmap(file.fileno(), 0) as content:
+        offsets = [match.start() for match in re.finditer(re.escape(wanted.encode()), content)]
+        assert offsets, "the file lacks the text"
+        for offset in offsets:
+            flip(file, offset)
+
+
+def zero(path, offset):
+    with open(path, "r+b") as file:
+        os.pwrite(file.fileno(), bytes(512), int(offset))
+
+
+def anything(seed, *paths):
+    chance = random.Random(int(seed))
+    path = chance.choice(paths)
+    kind = chance.choice(["flip", "flip", "flip", "zero", "zero", "cut", "remove"])
+    with open(path, "r+b") as file:
+        used = len(file.read().rstrip(b"\0"))
+        # Headers are small, and would hardly ever be hit.
+        offset = chance.randrange(max(1, min(used, chance.choice([100, used, used]))))
+        if kind == "flip":
+            flip(file, offset, chance.randrange(8))
+        elif kind == "zero":
+            zero(path, offset // 512 * 512)
+        elif kind == "cut":
+            file.truncate(offset)
+        else:
+            os.unlink(path)
+    print("seed", seed, kind, path, offset)
+
+
+{"text": text, "zero": zero, "any": anything}[sys.argv[1]](*sys.argv[2:])
