@@ -77,6 +77,11 @@ test_expect_success 'removed files come back within seconds, with the default se
 	kill_member gone && start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone
 '
 
+test_expect_success 'a stop right after a removal loses nothing' '
+	start_zkfsd gone && rm gone/data/zkfs-1/tree.* && stop_zkfsd gone &&
+	start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone
+'
+
 test_expect_success ROOT,LOOP 'damage that the page cache hides is found' - <<\EOT
 	write_zoo_cfg cached $often && truncate -s 100m image && mkfs.ext4 -q -b 4096 image &&
 	mount -o loop image cached/data && test_when_finished "umount -l cached/data" &&

@@ -48,17 +48,15 @@ static const char *find_contradiction(const struct store_state *state, const str
 	return NULL;
 }
 
-static int load_store(struct store *store, const struct config *config,
-		      const struct store_loader *loader, struct recovery *recovery,
-		      struct error *ret_error)
+int recovery_check_state(const struct store_state *state, const struct config *config,
+			 struct error *ret_error)
 {
-	int error = store_load(store, loader, recovery, ret_error);
-	const char *contradiction = error ? NULL : find_contradiction(store_state(store), config);
+	const char *contradiction = find_contradiction(state, config);
 
 	if (contradiction)
 		return error_set(ret_error, -EBADMSG, "%s/zkfs-%d is damaged: %s", config->data_dir,
 				 STORE_FORMAT, contradiction);
-	return error;
+	return 0;
 }
 
 /* A standalone's zxids can run into a later epoch, and a new epoch must be above all of them. */
@@ -207,8 +205,10 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 	struct recovery recovery = {.tree = tree_new(config->extended_types)};
 	struct replica *replica = NULL;
 	msec_t began_ms = msec_monotonic();
-	int error = load_store(store, config, &loader, &recovery, ret_error);
+	int error = store_load(store, &loader, &recovery, ret_error);
 
+	if (error >= 0)
+		error = recovery_check_state(store_state(store), config, ret_error);
 	if (error >= 0)
 		error = undo_log_load(undo_log, recovery.tree, ret_error);
 	if (error < 0) {

@@ -23,6 +23,10 @@
 int recovery_run(struct store *store, const struct config *config, struct metrics *metrics,
 		 struct undo_log *undo_log, struct replica **ret_replica, struct error *ret_error);
 
+/* Return -EBADMSG if the epochs, zxids and standing of a loaded store contradict each other. */
+int recovery_check_state(const struct store_state *state, const struct config *config,
+			 struct error *ret_error);
+
 /*
  * For commands that don't serve: the tree with all that is known to be committed, which for a
  * standalone is the whole log, and the transactions behind it. The store must not be loaded yet.

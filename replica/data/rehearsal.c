@@ -39,6 +39,9 @@ static int load(struct store_reader *reader, const struct config *config,
 	if (error)
 		return error;
 	ret_state->current_epoch = row->current_epoch;
+	ret_state->accepted_epoch = row->accepted_epoch;
+	ret_state->base_zxid = row->base_zxid;
+	ret_state->tree_zxid = ret_state->committed_zxid = reader->tree.head.zxid;
 	ret_state->logged_zxid = tree_zxid(tree);
 	/* The takeover asks only whether it is empty. */
 	if (row->standing == STORE_STANDING_UNKNOWN)
@@ -48,7 +51,7 @@ static int load(struct store_reader *reader, const struct config *config,
 		ret_state->standing = (enum zab_standing)row->standing;
 	oversized_warn(tree, config);
 	tree_free(tree);
-	return 0;
+	return recovery_check_state(ret_state, config, ret_error);
 }
 
 static int check_own(const struct config *config, struct store_files *files, bool is_running,

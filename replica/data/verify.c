@@ -8,12 +8,10 @@
 #include "replica/tree/tree_digest.h"
 #include "src/base/disk.h"
 
-static int verify_folder(const char *folder, bool has_log, struct error *ret_error)
+static int verify_folder(const char *folder, const char *log, struct error *ret_error)
 {
-	const struct store_files files = {.data = folder,
-					  .log = folder,
-					  .skips_log = !has_log ||
-						       disk_exists_in(folder, "log-is-lost")};
+	const struct store_files files = {
+		.data = folder, .log = log, .skips_log = disk_exists_in(folder, "log-is-lost")};
 	bool is_stopped = !data_dir_is_locked(folder);
 	struct store_reader reader;
 	const struct store_tree_head *head = &reader.tree.head;
@@ -31,12 +29,13 @@ static int verify_folder(const char *folder, bool has_log, struct error *ret_err
 	return error;
 }
 
-int verify_rest_of_store(const char *path, bool has_log, struct error *ret_error)
+int verify_rest_of_store(const char *path, const char *log, struct error *ret_error)
 {
 	char *databases = data_dir_databases(path);
 	const char *folder = disk_exists_in(databases, "state.db") ? databases : path;
-	int error =
-		disk_exists_in(folder, "state.db") ? verify_folder(folder, has_log, ret_error) : 0;
+	int error = disk_exists_in(folder, "state.db")
+			    ? verify_folder(folder, log ? log : folder, ret_error)
+			    : 0;
 
 	free(databases);
 	return error;

@@ -291,7 +291,7 @@ static void run_turn(struct loop_hook *hook)
 	if (is_lingering(driver))
 		begin_stop(driver);
 	driver_update_intake(driver, whole_of(driver)->late_turns > 0 || is_lingering(driver) ||
-					     driver->repair->pauses_writes);
+					     driver->disk->awaits_commits);
 	driver_tend_wrong_tree(driver);
 	driver_reload_if_wanted(driver);
 	driver_update_peers(driver);

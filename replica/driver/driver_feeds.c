@@ -114,7 +114,7 @@ static void send_batch(struct driver *driver, struct peers_links *links, struct 
 	if (error) {
 		log_error("store", "cannot read the log for %s: %s", peers_links_address(links, to),
 			  why.text);
-		driver_note_failed_read(driver);
+		driver_note_failed_read(driver, error);
 		peers_links_fail(links, to, why.text);
 		return;
 	}

@@ -31,7 +31,7 @@ static int make_directories(struct driver *driver, struct error *ret_error)
 	return 0;
 }
 
-/* Adds where the server of a locked directory serves, the usual cause of a failed write, or a remedy. */
+/* Adds the address of the server that has the lock, the usual cause of the error, or a remedy. */
 static int explain(const struct driver *driver, int error, struct error *ret_error)
 {
 	char *address = error == -EBUSY ? data_dir_read_address(driver->data_path) : NULL;

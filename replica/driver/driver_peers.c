@@ -70,14 +70,15 @@ static void drop_stream(struct driver *driver, zab_link_t to)
 }
 
 /* A learner whose stream ends early connects again. */
-static void fail_stream(struct driver *driver, struct snapshot_stream *stream, const char *why)
+static void fail_stream(struct driver *driver, struct snapshot_stream *stream, int error,
+			const char *why)
 {
 	zab_link_t to = stream->to;
 
 	log_error("store", "a snapshot can't be read for %s: %s",
 		  peers_links_address(driver->peers->links, to), why);
 	metrics_count(driver->metrics, METRIC_SNAPSHOT_ERRORS, 1);
-	driver_note_failed_read(driver);
+	driver_note_failed_read(driver, error);
 	peers_links_fail(driver->peers->links, to, why);
 }
 
@@ -94,7 +95,7 @@ static void begin_stream(struct driver *driver, struct snapshot_stream *stream)
 		error = store_snapshot_zxid(stream->snapshot, false, &zxid, &why);
 	if (error) {
 		if (error != -EINPROGRESS)
-			fail_stream(driver, stream, why.text);
+			fail_stream(driver, stream, error, why.text);
 		return;
 	}
 	/* A later tree was reported meanwhile, so the core may lack what follows this one. */
@@ -175,7 +176,7 @@ static bool on_wants_chunk(zab_link_t link, void *data)
 	else if (state == STORE_SNAPSHOT_END)
 		end_stream(driver, stream);
 	else if (state < 0)
-		fail_stream(driver, stream, why.text);
+		fail_stream(driver, stream, state, why.text);
 	return state != STORE_SNAPSHOT_WAIT;
 }
 

@@ -6,6 +6,7 @@
 #include <sys/eventfd.h>
 #include <sys/statvfs.h>
 
+#include "replica/driver/driver_room.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/store_scrub.h"
 #include "src/base/log.h"
@@ -33,20 +34,28 @@ size_t driver_count_recent_repairs(const struct driver *driver)
 
 /* ---- the beginning ---- */
 
-/* A full disk would end the server. Pages may be only half full, and the log needs segments. */
-static int check_space(const struct driver *driver, uint64_t rows_size, struct error *ret_error)
+static int check_disk(const char *path, uint64_t size, struct error *ret_error)
 {
-	uint64_t size = 2 * rows_size + SEGMENTS_AHEAD * store_lag(driver->store).size_max;
 	struct statvfs disk;
 	uint64_t free_size;
 
-	if (statvfs(driver->data_path, &disk) < 0 || disk.f_blocks == 0)
+	if (statvfs(path, &disk) < 0 || disk.f_blocks == 0)
 		return 0;
 	free_size = (uint64_t)disk.f_bavail * disk.f_frsize;
 	if (size <= free_size)
 		return 0;
 	return error_set(ret_error, -ENOSPC, "%s needs at least %" PRIu64 " MiB more free space",
-			 driver->config->data_dir, ((size - free_size) >> 20) + 1);
+			 path, ((size - free_size) >> 20) + 1);
+}
+
+/* A full disk would end the server. Pages may be only half full, so the rows count twice. */
+static int check_space(const struct driver *driver, uint64_t rows_size, struct error *ret_error)
+{
+	uint64_t log_size = SEGMENTS_AHEAD * store_lag(driver->store).size_max;
+	uint64_t reserve = driver_is_on_one_disk(driver) ? log_size : STORE_STAGE_SIZE_MAX;
+	int error = check_disk(driver->data_path, 2 * rows_size + reserve, ret_error);
+
+	return error ? error : check_disk(driver->log_path, log_size, ret_error);
 }
 
 static int find_obstacle(const struct driver *driver, const struct tree *tree,
@@ -71,15 +80,17 @@ static void log_obstacle(struct driver *driver, const struct error *why)
 	driver->repair->has_logged_obstacle = true;
 }
 
-/* A server that stops looks exactly once more. */
+/* A server that stops looks in every turn, but begins only one repair. */
 static bool is_due(struct driver *driver)
 {
 	struct driver_repair *repair = driver->repair;
-	bool is_stopping = driver->state == DRIVER_STOPPING;
 
-	if (is_stopping ? repair->has_looked_at_stop : loop_now_ms(driver->loop) < repair->due_ms)
+	if (driver->state == DRIVER_STOPPING) {
+		store_scrub_look_for_files(driver->store);
+		return !repair->has_begun_at_stop;
+	}
+	if (loop_now_ms(driver->loop) < repair->due_ms)
 		return false;
-	repair->has_looked_at_stop = is_stopping;
 	repair->due_ms = loop_now_ms(driver->loop) + LOOK_INTERVAL_MS;
 	return true;
 }
@@ -109,6 +120,7 @@ static void begin_if_damaged(struct driver *driver)
 	repair->phase = STORE_REPAIR_COPYING;
 	repair->began_ms = loop_now_ms(driver->loop);
 	repair->has_logged_obstacle = false;
+	repair->has_begun_at_stop = driver->state == DRIVER_STOPPING;
 	tree_copy_init(&repair->copy, tree, store_repair_add, driver->store);
 }
 
@@ -121,7 +133,7 @@ void driver_end_repair(struct driver *driver)
 		tree_copy_release(&driver->repair->copy);
 	}
 	driver->repair->phase = STORE_REPAIR_NONE;
-	driver->repair->pauses_writes = false;
+	driver->disk->awaits_commits = false;
 }
 
 /* A standalone server keeps no log in memory, so it admits no write until all are applied. */
@@ -133,7 +145,7 @@ static bool try_to_finish(struct driver *driver, struct tree *tree)
 	struct driver_repair *repair = driver->repair;
 
 	if (!store_repair_can_finish(driver->store, tree_zxid(tree), log)) {
-		repair->pauses_writes = true;
+		driver->disk->awaits_commits = true;
 		return false;
 	}
 	driver_note_checkpoint(driver, tree);
@@ -141,7 +153,7 @@ static bool try_to_finish(struct driver *driver, struct tree *tree)
 	tree_copy_release(&repair->copy);
 	store_repair_finish(driver->store, tree_zxid(tree), tree_digest(tree), log);
 	repair->phase = STORE_REPAIR_SWITCHING;
-	repair->pauses_writes = false;
+	driver->disk->awaits_commits = false;
 	return true;
 }
 

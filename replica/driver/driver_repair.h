@@ -15,9 +15,8 @@ struct driver_repair {
 	struct tree_copy copy;         /* It is in use while the phase is COPYING. */
 	msec_t due_ms;                 /* The driver next looks for damage at this time. */
 	msec_t began_ms;
-	bool pauses_writes;
 	uint32_t bad_memory_generation; /* The tree in memory was damaged in this generation. */
-	bool has_looked_at_stop;
+	bool has_begun_at_stop;
 	bool has_logged_obstacle;
 	uint64_t count;
 	msec_t ended_ms[DRIVER_REPAIRS_MAX]; /* These are the last repairs, the newest first. */

@@ -67,7 +67,7 @@ static void look_at(struct room *room, const char *path)
 	}
 }
 
-static bool is_on_one_disk(const struct driver *driver)
+bool driver_is_on_one_disk(const struct driver *driver)
 {
 	struct stat of_data, of_log;
 
@@ -81,6 +81,6 @@ void driver_look_for_room(struct driver *driver)
 		return;
 	driver->room->due_ms = loop_now_ms(driver->loop) + LOOK_INTERVAL_MS;
 	look_at(&driver->room->data, driver->data_path);
-	if (!is_on_one_disk(driver))
+	if (!driver_is_on_one_disk(driver))
 		look_at(&driver->room->log, driver->log_path);
 }

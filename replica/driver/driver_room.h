@@ -12,5 +12,7 @@ struct driver_room {
 
 /* Call it once a turn. It logs when free space becomes short, and when it is back. */
 void driver_look_for_room(struct driver *driver);
+/* Return whether the data and the log share a disk. */
+bool driver_is_on_one_disk(const struct driver *driver);
 
 #endif

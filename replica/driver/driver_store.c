@@ -136,9 +136,10 @@ const struct store_events driver_store_events = {
 	.failed = on_store_failed,
 };
 
-void driver_note_failed_read(struct driver *driver)
+void driver_note_failed_read(struct driver *driver, int error)
 {
-	if (store_repair_phase(driver->store) == STORE_REPAIR_SWITCHING)
+	if (error == -EMSGSIZE || error == -ENOMEM || error == -EAGAIN ||
+	    store_repair_phase(driver->store) == STORE_REPAIR_SWITCHING)
 		return;
 	store_scrub_hurry(driver->store);
 	if (store_scrub_report(driver->store).is_damaged)
@@ -320,7 +321,7 @@ bool driver_store_has_room(struct driver *driver)
 	if (!replica_server(driver->replica) && store_is_writing_tree(driver->store) &&
 	    pace_lag(store_lag(driver->store)) >= PACE_LAG_MAX)
 		return false;
-	return !tree || store_can_write_tree(driver->store) ||
+	return !tree || store_can_write_tree(driver->store) || driver->disk->awaits_commits ||
 	       tree_change_size(tree) < CHANGES_SIZE_MAX;
 }
 

@@ -19,6 +19,7 @@ struct driver_disk {
 	bool wants_writeout; /* A crash before the next checkpoint would cost a new history. */
 	bool is_awaited;     /* A snapshot over HTTP waits for a checkpoint. */
 	size_t handed_count; /* The tree worker got this many changes since it was last idle. */
+	bool awaits_commits; /* A repair can finish only after more of the log is applied. */
 	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
 	msec_t epochs_due_ms; /* store_checkpoint_epochs is due then, unless the next is 0. */
@@ -51,7 +52,7 @@ msec_t driver_intake_due_ms(const struct driver *driver);
 msec_t driver_writeout_due_ms(const struct driver *driver);
 
 /* The store could not be read for a learner. If it is damaged, another member should lead. */
-void driver_note_failed_read(struct driver *driver);
+void driver_note_failed_read(struct driver *driver, int error);
 
 /* Have a chore (store_chore.h) call change, with copies of dir and of text, which may be NULL. */
 void driver_change_file(struct driver *driver, const char *dir, const char *text,

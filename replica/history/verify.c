@@ -51,6 +51,8 @@ static int check_unloaded(const char *dir, uint32_t number, bool is_newest, zxid
 	result = undo_log_file_open(&file, dir, number, false);
 	if (result == 0)
 		result = undo_log_file_load_sealed(&file);
+	if (result == 0)
+		result = check_sealed(&file);
 	undo_log_file_close(&file);
 	return result;
 }

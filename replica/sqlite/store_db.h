@@ -82,7 +82,7 @@ int store_db_begin_writing(struct store_db *db, struct error *ret_error);
 /* All statements must be finalized. The WAL stays as it is. */
 void store_db_close(struct store_db *db);
 
-/* Return the database for SQLITE_FCNTL_FILE_POINTER, or its WAL for SQLITE_FCNTL_JOURNAL_POINTER. */
+/* The database is SQLITE_FCNTL_FILE_POINTER, and its WAL is SQLITE_FCNTL_JOURNAL_POINTER. */
 sqlite3_file *store_db_file(const struct store_db *db, int which);
 
 /* What SQLite just returned, as a sentence; never 0. */

@@ -334,7 +334,7 @@ void store_writeout_add(void *writeout, const struct tree_change *change);
 
 /*
  * Whether some that were handed over are not durable yet; whether another may be:
- * never while a generation is staged, a chore waits (store_chore.h) or a repair runs (store_repair.h).
+ * never while a generation is staged, a chore waits (store_chore.h) or a repair runs.
  */
 bool store_is_writing_tree(const struct store *store);
 bool store_can_write_tree(const struct store *store);

@@ -30,8 +30,8 @@ int store_backup_as_evidence(const char *data_dir, const char *log_dir, const ch
 			     struct error *ret_error);
 
 /*
- * Like store_backup, for a store that write makes in the data directory that it is given, and that must end
- * at last_zxid.
+ * Like store_backup, for a store that write makes in the data directory that it is given, and that
+ * must end at last_zxid.
  */
 typedef int store_backup_write_fn(const char *directory, void *data, struct error *ret_error);
 int store_backup_make(const char *to, zxid_t last_zxid, store_backup_write_fn *write, void *data,

@@ -43,7 +43,10 @@ static void report_damage(struct store *store, uint64_t revision, const struct e
 		return;
 	log_error("store", "the data check has failed: %s; " STORE_DAMAGE_ADVICE, why->text);
 	store_lock(store);
-	store->scrub.report.is_damaged = is_unchanged_since(store, revision);
+	if (is_unchanged_since(store, revision)) {
+		store->scrub.report.is_damaged = true;
+		store->scrub.is_urgent = false;
+	}
 	store_unlock(store);
 	store->events.notify(store->data);
 }
@@ -69,21 +72,18 @@ struct store_scrub_report store_scrub_report(struct store *store)
 
 /* ---- waiting ---- */
 
-/* The mutex is held, and is released meanwhile. */
-static void check_names_if_due(struct store *store)
+void store_scrub_look_for_files(struct store *store)
 {
-	uint64_t revision = store->scrub.revision;
 	struct error why;
+	uint64_t revision;
+	bool is_settled;
 
-	if (msec_monotonic() < store->scrub.names_due_ms)
-		return;
-	if (is_unchanged_since(store, revision)) {
-		store_unlock(store);
-		if (store_scrub_check_names(store, &why) == -EBADMSG)
-			report_damage(store, revision, &why);
-		store_lock(store);
-	}
-	store->scrub.names_due_ms = msec_monotonic() + NAMES_INTERVAL_MS;
+	store_lock(store);
+	revision = store->scrub.revision;
+	is_settled = is_unchanged_since(store, revision);
+	store_unlock(store);
+	if (is_settled && store_scrub_check_names(store, &why) == -EBADMSG)
+		report_damage(store, revision, &why);
 }
 
 /* Sleep until that time, or until is_over is true. is_over runs with the mutex held. */
@@ -97,7 +97,12 @@ static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(cons
 
 		/* The loop finds out why the wait has ended. */
 		(void)pthread_cond_timedwait(&store->scrub.wake, &store->mutex, &wake);
-		check_names_if_due(store);
+		if (msec_monotonic() < store->scrub.names_due_ms)
+			continue;
+		store_unlock(store);
+		store_scrub_look_for_files(store);
+		store->scrub.names_due_ms = msec_monotonic() + NAMES_INTERVAL_MS;
+		store_lock(store);
 	}
 	store_unlock(store);
 	store->scrub.working_since_us = usec_monotonic();
@@ -160,7 +165,7 @@ static bool await_pass(struct store *store, bool is_soon)
 	bool is_stopping;
 
 	sleep_until(store, now_ms + at_most_interval(store, SOON_MS), ends_wait);
-	if (scrub->interval_ms == 0)
+	if (!is_soon && scrub->interval_ms == 0)
 		sleep_until(store, INT64_MAX, ends_interval);
 	else if (!is_soon)
 		sleep_until(store, now_ms + number_min(scrub->interval_ms, INT64_MAX - now_ms),
@@ -189,9 +194,10 @@ static int make_pass(struct store *store)
 	return error;
 }
 
-static void *run(void *store)
+static void *run(void *data)
 {
-	bool is_soon = true;
+	struct store *store = data;
+	bool is_soon = store->scrub.interval_ms > 0;
 
 	thread_run_in_background();
 	while (await_pass(store, is_soon))

@@ -25,11 +25,14 @@ struct store_scrub_report {
 	msec_t passed_ms; /* The last pass without damage ended at this monotonic time; or 0. */
 };
 
-/* With an interval of 0, only store_scrub_hurry begins a pass. store_close ends the thread. */
+/* With an interval of 0, a pass needs a finding or store_scrub_hurry. store_close ends it all. */
 void store_scrub_start(struct store *store, msec_t interval_ms);
 
 /* A read has failed, so make a pass now and without rests. Frequent calls are ignored. */
 void store_scrub_hurry(struct store *store);
+
+/* Check the names of the open databases now, on the calling thread. */
+void store_scrub_look_for_files(struct store *store);
 
 struct store_scrub_report store_scrub_report(struct store *store);
 

@@ -21,8 +21,8 @@ struct store_scrub {
 	pthread_t thread;
 	msec_t interval_ms;
 	/*
-	 * The thread holds this while it opens a database. SQLite opens the WAL and the wal-index by
-	 * name, so an open that overlaps a removal could create them again or take a successor's.
+	 * The thread holds this while it opens a database. SQLite opens the WAL and the wal-index
+	 * by name, so during a removal it could create them again or take those of a successor.
 	 */
 	pthread_mutex_t opening;
 

@@ -2,7 +2,7 @@
  * A pass checks each database in three steps. Each step has a new connection, so that it sees no
  * page that SQLite has cached before.
  *
- *	1. reread	Slowly replace the cached pages with what the disk has. There is no transaction.
+ *	1. reread	Slowly replace the cached pages with what the disk has.
  *	2. structure	Check the WAL's frames and the b-trees.
  *	3. rows		Check the checksums, the tree's digest, and that nothing is missing.
  *

@@ -91,13 +91,15 @@ static int verify(const struct config *config, const struct arguments *arguments
 		  struct error *ret_error)
 {
 	char *databases = data_dir_databases(config->data_dir);
+	char *log = data_dir_databases(config->data_log_dir);
 	struct export_summary summary = {0};
 	int error = export_verify(config, &summary, ret_error);
 
 	if (!error) {
 		say(databases, &summary);
-		error = verify_rest_of_store(databases, false, ret_error);
+		error = verify_rest_of_store(databases, log, ret_error);
 	}
+	free(log);
 	free(databases);
 	return store_advise(error, ret_error);
 }
@@ -131,7 +133,7 @@ static int verify_source(const char *name)
 					     .session_count = tree_session_count(source.tree)});
 		say_time(restore_source_time_ms(&source));
 		tree_free(source.tree);
-		error = verify_rest_of_store(path, true, &why);
+		error = verify_rest_of_store(path, NULL, &why);
 	}
 	if (error)
 		fprintf(stderr, "zkfsd: %s\n", why.text);
