@@ -33,7 +33,7 @@ test_expect_success 'the sections that pages and messages refer to' '
 # Some metrics exist only on a leader, with a certificate, with a quota, or after a request.
 test_expect_success OPENSSL 'a leader that exports every metric' '
 	make_authority && make_certificate server &&
-	make_ensemble 2 enforceQuota=true metricsProvider.exportNamespaces=true \
+	make_ensemble 2 dataCheck.interval=1s enforceQuota=true metricsProvider.exportNamespaces=true \
 		client.portUnification=true $(tls_lines) &&
 	for at in $members
 	do
@@ -49,7 +49,7 @@ test_expect_success OPENSSL 'a leader that exports every metric' '
 '
 
 test_expect_success OPENSSL 'metrics' '
-	curl -sSf "$url/metrics" >metrics &&
+	wait_for 30 "curl -sSf $url/metrics >metrics && grep zkfs_data_check_age metrics" &&
 	compare metrics metrics
 '
 

@@ -41,7 +41,7 @@ def empty_panels(port, file):
 def unknown_metrics(port, file):
     with open(file, encoding="utf-8") as text:
         expressions = " ".join(re.findall(r"expr: (.*)", text.read()))
-    used = set(re.findall(r"\b[a-z]+_[a-z_]+\b", re.sub(r"\{.*?\}", "", expressions)))
+    used = set(re.findall(r"\b[a-z]+_[a-z_]+\b(?!\()", re.sub(r"\{.*?\}", "", expressions)))
     assert len(used) > 10
     return sorted(used - set(api(port, "label/__name__/values")))
 
