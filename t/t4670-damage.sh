@@ -79,7 +79,9 @@ test_expect_success 'removed files come back within seconds, with the default se
 
 test_expect_success 'a stop right after a removal loses nothing' '
 	start_zkfsd gone && rm gone/data/zkfs-1/tree.* && stop_zkfsd gone &&
-	start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone
+	start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone &&
+	start_zkfsd gone && rm gone/data/zkfs-1/log.*.0* && stop_zkfsd gone &&
+	test_equal 3 "$(grep -c "was repaired" gone/log)"
 '
 
 test_expect_success ROOT,LOOP 'damage that the page cache hides is found' - <<\EOT
@@ -118,6 +120,11 @@ test_expect_success 'every refusal of damaged data names the manual' '
 	done
 '
 
+test_expect_success 'a damaged column name does not pass for the state.db of an old release' '
+	like_seed column && damage text column/data/zkfs-1/state.db standing &&
+	refuses "state.db is damaged" --check column/zoo.cfg
+'
+
 test_expect_success '--verify and --backup find a damaged pointer map, and --recover removes it' '
 	like_seed map && damage zero map/data/zkfs-1/tree.1.db 2560 &&
 	refuses "tree.1.db is damaged" --verify map/zoo.cfg && test_grep "2004 znodes" out &&
@@ -141,8 +148,10 @@ test_expect_success '--verify finds damage in any part of the history' - <<\EOT
 EOT
 
 test_expect_success 'a read of damaged history is logged' - <<\EOT
-	set -- past/data/zkfs-1/history.* && damage zero "$1" 100 && start_zkfsd past &&
-	! "$zkcli" -q -server "$server_addr" get /zookeeper/at/0x1/n0 &&
+	start_zkfsd past && "$zkcli" -q -server "$server_addr" ls /zookeeper/at/0x2 &&
+	stop_zkfsd past &&
+	set -- past/data/zkfs-1/history.* && damage zero "$1" 1000 && start_zkfsd past &&
+	! "$zkcli" -q -server "$server_addr" ls /zookeeper/at/0x2 &&
 	test_grep "$1: the file is damaged" past/log && stop_zkfsd past
 EOT
 
@@ -167,7 +176,8 @@ damage_leader () {
 
 test_expect_success 'a leader that cannot send a snapshot hands over' '
 	damage_leader dataCheck.repair=false && start_member zkfsd $empty &&
-	test "$(leader)" != $damaged && is_filled $empty 2000 &&
+	test_grep "damaged data, so it hands over" $damaged/log &&
+	serves $damaged && test_equal follower "$(mode_of $damaged)" && is_filled $empty 2000 &&
 	soon_says $empty "Server $damaged: The stored data is damaged" &&
 	page_at $damaged /metrics && test_grep "^snapshot_error_count [1-9]" page
 '

@@ -21,7 +21,7 @@ check_agrees_with_start () {
 	then
 		start_zkfsd trial && kill_member trial
 	else
-		test_status 2 timeout 20 "$builddir/zkfsd" -f trial/zoo.cfg
+		test $? = 2 && test_status 2 timeout 20 "$builddir/zkfsd" -f trial/zoo.cfg
 	fi
 }
 
@@ -57,8 +57,9 @@ test_expect_success 'load, backups and the sqlite3 shell raise no alarm' - <<\EO
 	end=$(($(date +%s) + DAMAGE_QUIET_S)) && round=0 &&
 	while test "$(date +%s)" -lt $end
 	do
-		round=$((round + 1)) && disturb $((round % 4 + 1)) >/dev/null || return 1
+		round=$((round + 1)) && disturb $((round % 4 + 1)) >>disturbed || return 1
 	done &&
+	grep -qx ok disturbed &&
 	for n in $members; do passes_again "$n" || return 1; done &&
 	! grep "check has failed" [1-4]/log
 EOT
@@ -80,7 +81,8 @@ test_expect_success 'a member without a quorum repairs its files' '
 	start_member zkfsd 1 2 3 && serves 4 && prove_load
 '
 
-# A failed write ends a server, so the member is idle until it has checked its files.
+# A failed write ends a server, so the member is idle until it has checked its files. Even then
+# it may checkpoint state.db, so that WAL is left to the unit tests.
 test_expect_success 'whatever a running member has checked, it can start from' - <<\EOT
 	observers= && stop_ensemble && rm -r $members &&
 	make_ensemble 3 dataCheck.interval=50ms && start_member zkfsd 1 2 3 && fill 1 500 &&
@@ -88,8 +90,9 @@ test_expect_success 'whatever a running member has checked, it can start from' -
 	do
 		n=$((seed % 3 + 1)) && serves $n && is_filled $n 1 &&
 		wait_for 30 "tree_is_written $n" && passes_again $n && zxid=$(zxid_of $n) &&
-		damage any "$seed" $(databases_of $n) && passes_again $n && kill_member $n &&
-		"$builddir/zkfsd" --verify $n/zoo.cfg | grep "up to zxid $zxid$" &&
+		damage any "$seed" $(databases_of $n | grep -v state.db-wal) &&
+		passes_again $n && kill_member $n &&
+		"$builddir/zkfsd" --verify $n/zoo.cfg >out && test_grep "up to zxid $zxid$" out &&
 		start_member zkfsd $n && is_filled $n 500 || return 1
 	done &&
 	same_trees && grep -c "was repaired" [1-3]/log

@@ -236,8 +236,7 @@ static bool is_all_written(struct driver *driver)
 	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return true;
 	if (store_queue_size(driver->store) > 0 ||
-	    driver->disk->staging != DRIVER_STAGING_NOTHING ||
-	    driver->repair->phase != STORE_REPAIR_NONE)
+	    driver->disk->staging != DRIVER_STAGING_NOTHING || driver_is_repairing(driver))
 		return false;
 	return !tree ||
 	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->disk->written);

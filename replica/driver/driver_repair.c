@@ -51,7 +51,9 @@ static int check_disk(const char *path, uint64_t size, struct error *ret_error)
 /* A full disk would end the server. Pages may be only half full, so the rows count twice. */
 static int check_space(const struct driver *driver, uint64_t rows_size, struct error *ret_error)
 {
-	uint64_t log_size = SEGMENTS_AHEAD * store_lag(driver->store).size_max;
+	bool needs_margin =
+		driver->state == DRIVER_SERVING && driver->repair->phase == STORE_REPAIR_NONE;
+	uint64_t log_size = (needs_margin ? SEGMENTS_AHEAD : 1) * store_lag(driver->store).size_max;
 	uint64_t reserve = driver_is_on_one_disk(driver) ? log_size : STORE_STAGE_SIZE_MAX;
 	int error = check_disk(driver->data_path, 2 * rows_size + reserve, ret_error);
 
@@ -86,7 +88,7 @@ static bool is_due(struct driver *driver)
 	struct driver_repair *repair = driver->repair;
 
 	if (driver->state == DRIVER_STOPPING) {
-		store_scrub_look_for_files(driver->store);
+		repair->must_look_again = !store_scrub_look_for_files(driver->store);
 		return !repair->has_begun_at_stop;
 	}
 	if (loop_now_ms(driver->loop) < repair->due_ms)
@@ -210,8 +212,14 @@ static void note_success(struct driver *driver)
 		 repair->ended_ms[0] - repair->began_ms);
 }
 
+bool driver_is_repairing(const struct driver *driver)
+{
+	return driver->repair->phase != STORE_REPAIR_NONE || driver->repair->must_look_again;
+}
+
 void driver_tend_repair(struct driver *driver)
 {
+	driver->repair->must_look_again = false;
 	if (driver->repair->phase == STORE_REPAIR_NONE)
 		begin_if_damaged(driver);
 	if (driver->repair->phase == STORE_REPAIR_COPYING)

@@ -16,6 +16,7 @@ struct driver_repair {
 	msec_t due_ms;                 /* The driver next looks for damage at this time. */
 	msec_t began_ms;
 	uint32_t bad_memory_generation; /* The tree in memory was damaged in this generation. */
+	bool must_look_again; /* The store was changing its files when a stopping server looked. */
 	bool has_begun_at_stop;
 	bool has_logged_obstacle;
 	uint64_t count;
@@ -24,6 +25,8 @@ struct driver_repair {
 
 /* Call this once in a turn, before driver_write_tree. */
 void driver_tend_repair(struct driver *driver);
+/* Return whether the store must stay open for a repair. */
+bool driver_is_repairing(const struct driver *driver);
 /* Call this before the store is closed. */
 void driver_end_repair(struct driver *driver);
 /* Return the number of repairs in the last 24 hours. */

@@ -59,7 +59,7 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	ASSERT(!config_is_ensemble(driver->config));
 	if (driver->state != DRIVER_SERVING)
 		return error_set(ret_error, -ESHUTDOWN, "this server is stopping");
-	if (driver->repair->phase != STORE_REPAIR_NONE)
+	if (driver_is_repairing(driver))
 		return error_set(ret_error, -EBUSY, "this server is repairing its data: try again");
 	log_warn("node", "restoring a snapshot, which replaces this server's data");
 	close_data(driver);

@@ -72,7 +72,7 @@ struct store_scrub_report store_scrub_report(struct store *store)
 
 /* ---- waiting ---- */
 
-void store_scrub_look_for_files(struct store *store)
+bool store_scrub_look_for_files(struct store *store)
 {
 	struct error why;
 	uint64_t revision;
@@ -84,6 +84,7 @@ void store_scrub_look_for_files(struct store *store)
 	store_unlock(store);
 	if (is_settled && store_scrub_check_names(store, &why) == -EBADMSG)
 		report_damage(store, revision, &why);
+	return is_settled;
 }
 
 /* Sleep until that time, or until is_over is true. is_over runs with the mutex held. */
@@ -100,7 +101,7 @@ static void sleep_until(struct store *store, msec_t end_ms, bool (*is_over)(cons
 		if (msec_monotonic() < store->scrub.names_due_ms)
 			continue;
 		store_unlock(store);
-		store_scrub_look_for_files(store);
+		(void)store_scrub_look_for_files(store); /* It is tried again soon. */
 		store->scrub.names_due_ms = msec_monotonic() + NAMES_INTERVAL_MS;
 		store_lock(store);
 	}

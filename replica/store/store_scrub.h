@@ -11,7 +11,7 @@
  * A pass checks state.db, the tree and each segment of the log (store_scrub_pass.c). The thread
  * rests thirty times as long as it works, but no rest is longer than the interval. The first pass
  * begins five minutes after the start, or after one interval if that is shorter. Every two seconds,
- * the thread also checks that the open databases still have their names.
+ * the thread also checks that no database was removed.
  *
  * Invariants:
  *  1. A pass reports damage only if it finds some twice, each time after reading the disk.
@@ -31,8 +31,8 @@ void store_scrub_start(struct store *store, msec_t interval_ms);
 /* A read has failed, so make a pass now and without rests. Frequent calls are ignored. */
 void store_scrub_hurry(struct store *store);
 
-/* Check the names of the open databases now, on the calling thread. */
-void store_scrub_look_for_files(struct store *store);
+/* Check now that no database was removed. If that has to wait for notify, return false. */
+bool store_scrub_look_for_files(struct store *store);
 
 struct store_scrub_report store_scrub_report(struct store *store);
 

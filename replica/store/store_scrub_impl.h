@@ -63,7 +63,7 @@ void store_scrub_await_open(struct store *store);
 
 /* ---- for the thread ---- */
 
-/* Return -EBADMSG if a file that a worker has open was removed or replaced. */
+/* Return -EBADMSG if a database was removed, or a file that a worker has open was replaced. */
 int store_scrub_check_names(struct store *store, struct error *ret_error);
 
 /* Return whether the pass may go on. The caller holds the store's mutex. */

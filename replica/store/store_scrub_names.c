@@ -67,6 +67,39 @@ static bool check_file(struct store *store, size_t index, int *ret_code, struct 
 	return is_valid;
 }
 
+/* Return the first zxid of the first segment that begins after zxid, or 0. */
+static zxid_t segment_after(struct store *store, zxid_t zxid, uint32_t *ret_generation)
+{
+	zxid_t first_zxid = 0;
+
+	store_lock(store);
+	*ret_generation = store->generation;
+	for (size_t i = store->segment_count; i > 0 && store->segments[i - 1].first_zxid > zxid;
+	     i--)
+		first_zxid = store->segments[i - 1].first_zxid;
+	store_unlock(store);
+	return first_zxid;
+}
+
+/* A segment leaves the list before it is removed. Other programs may remove a closed one's WAL. */
+static int check_segments(struct store *store, struct error *ret_error)
+{
+	uint32_t generation;
+	zxid_t zxid = 0;
+	int error = 0;
+
+	while (!error && (zxid = segment_after(store, zxid, &generation)) != 0) {
+		char *path = store_dir_log(&store->dir, generation, zxid);
+		struct stat status;
+
+		if (stat(path, &status) < 0 && errno == ENOENT &&
+		    segment_after(store, zxid - 1, &generation) == zxid)
+			error = error_set(ret_error, -EBADMSG, "%s is missing", path);
+		free(path);
+	}
+	return error;
+}
+
 int store_scrub_check_names(struct store *store, struct error *ret_error)
 {
 	int error = 0;
@@ -74,5 +107,5 @@ int store_scrub_check_names(struct store *store, struct error *ret_error)
 	for (size_t i = 0; !error && i < 2 * (size_t)STORE_HELD_COUNT; i++)
 		while (!check_file(store, i, &error, ret_error))
 			continue;
-	return error;
+	return error ? error : check_segments(store, ret_error);
 }

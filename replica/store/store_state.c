@@ -271,7 +271,7 @@ static int count_added_columns(struct store_db *db, int64_t *ret_count, struct e
 {
 	return store_db_query_number(db,
 				     "select count(*) from pragma_table_info('state') "
-				     "where name = 'standing'",
+				     "where name in ('standing', 'log_ends')",
 				     ret_count, ret_error);
 }
 

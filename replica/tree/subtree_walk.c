@@ -32,6 +32,8 @@ void tree_walks_avoid(struct tree *tree, const struct znode *leaf)
 	list_for_each (&tree->walks, at) {
 		struct subtree_walk *walk = list_item(at, struct subtree_walk, link);
 
+		if (walk->on_deletion)
+			walk->on_deletion(walk, leaf);
 		if (walk->next == leaf)
 			subtree_walk_skip_below(walk, leaf);
 		if (walk->top == leaf)

@@ -13,6 +13,8 @@ struct subtree_walk {
 	const struct znode *top;  /* NULL once it is deleted */
 	const struct znode *next; /* NULL at the end */
 	bool is_cut;              /* the tree was freed */
+	/* If the owner sets this, it is called before any znode of the tree is deleted. */
+	void (*on_deletion)(struct subtree_walk *walk, const struct znode *leaf);
 };
 
 void subtree_walk_init(struct subtree_walk *walk, struct tree *tree, const struct znode *top);

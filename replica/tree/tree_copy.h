@@ -2,18 +2,23 @@
 #define TREE_TREE_COPY_H
 
 #include "replica/tree/subtree_walk.h"
+#include "src/base/heap.h"
 
 /*
  * A copy turns a whole tree into changes for an empty store, in slices, while the tree changes.
  * It skips what has changed since the last tree_take_changes, so nobody may call that meanwhile.
  * tree_copy_finish adds those changes, and the result is exactly the tree of that moment.
  *
- * The digest of each znode is computed again first, so that damaged memory is not copied.
+ * A walk first computes the digest of each znode again, so that damaged memory is not copied. The
+ * znodes then come in the order of their czxids, in which the store writes each page only once.
+ * Sorting them takes about 16 bytes each.
  */
 struct tree_copy {
 	struct tree *tree;
 	struct subtree_walk walk;
 	bool has_root;
+	struct heap runs;
+	struct map deleted; /* It has the addresses of the znodes that were freed meanwhile. */
 	tree_change_fn *visit;
 	void *data;
 };
