@@ -220,11 +220,11 @@ bool driver_is_repairing(const struct driver *driver)
 void driver_tend_repair(struct driver *driver)
 {
 	driver->repair->must_look_again = false;
+	if (driver->repair->phase == STORE_REPAIR_SWITCHING &&
+	    store_repair_phase(driver->store) == STORE_REPAIR_NONE)
+		note_success(driver);
 	if (driver->repair->phase == STORE_REPAIR_NONE)
 		begin_if_damaged(driver);
 	if (driver->repair->phase == STORE_REPAIR_COPYING)
 		go_on_copying(driver);
-	if (driver->repair->phase == STORE_REPAIR_SWITCHING &&
-	    store_repair_phase(driver->store) == STORE_REPAIR_NONE)
-		note_success(driver);
 }

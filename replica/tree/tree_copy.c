@@ -32,6 +32,11 @@ static size_t cost_of(const struct tree_row *row)
 	       bytes_size(row->acls.encoded);
 }
 
+static bool matches_digest(const struct tree_row *row, const struct znode *znode)
+{
+	return znode_digest(znode_content_crc(row->path, row->data), &row->stat) == znode->digest;
+}
+
 /* ---- deleted znodes ---- */
 
 /* A later znode at the same address is new, so the copy skips it in any case. */
@@ -99,8 +104,7 @@ static int check_some(struct tree_copy *copy, size_t size)
 
 		copy->has_root = true;
 		tree_show_znode(znode, &copy->tree->path, &change);
-		is_intact = znode_digest(znode_content_crc(row->path, row->data), &row->stat) ==
-			    znode->digest;
+		is_intact = matches_digest(row, znode);
 		run->items = mem_grow(run->items, run->count, &capacity, sizeof(*run->items));
 		run->items[run->count++] = (struct item){znode->czxid, znode};
 	}
@@ -120,6 +124,8 @@ static int copy_some(struct tree_copy *copy, size_t size)
 		file_run(copy, run);
 		if (!was_deleted(copy, znode) && !znode->dirty) {
 			tree_show_znode(znode, &copy->tree->path, &change);
+			if (!matches_digest(&change.row, znode))
+				return -EBADMSG;
 			change.is_new = true;
 			copy->visit(copy->data, &change);
 		}

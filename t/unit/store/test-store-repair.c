@@ -441,6 +441,13 @@ static void test_damaged_memory_is_not_copied(void **state)
 	assert_int_equal(tree_copy_step(&copy, SIZE_MAX), -EBADMSG);
 	znode->ctime ^= 1;
 	tree_copy_release(&copy);
+	/* This time, the damage comes after the walk. */
+	tree_copy_init(&copy, world->tree, store_repair_add, world->store);
+	assert_int_equal(tree_copy_step(&copy, SIZE_MAX), 1);
+	znode->ctime ^= 1;
+	assert_int_equal(tree_copy_step(&copy, SIZE_MAX), -EBADMSG);
+	znode->ctime ^= 1;
+	tree_copy_release(&copy);
 	work(world);
 	store_repair_abort(world->store);
 	write_out(world, tree_digest(world->tree));
