@@ -137,10 +137,10 @@ groups:
           summary: "{{ $labels.instance }} has repaired damaged files."
           description: "Check the health of its disk."
 
-      # The age is absent until the first check after a start has passed.
+      # The age is absent until the first check after a start has passed. A new server is exempt.
       - alert: ZkfsDataCheckOverdue
         expr: >-
-          zkfs_data_check_interval_seconds > 0
+          zkfs_data_check_interval_seconds > 0 and zkfs_data_check_interval_seconds offset 30m
           unless zkfs_data_check_age_seconds < zkfs_data_check_interval_seconds + 3600
         for: 1d
         labels: {severity: warning}
