@@ -22,6 +22,11 @@ start_on_thin_volume () {
 	start_zkfsd "$name"
 }
 
+has_spare_segment () {
+	test "$(stat -c %s "$name/data/zkfs-1/log.1.next.db-wal")" -ge 2097152 &&
+	sync -f "$name/data"
+}
+
 fill_pool () {
 	sync -f "$name/data" && fstrim "$name/data" &&
 	! cat /dev/zero >"$name/pool/filler"
@@ -57,6 +62,7 @@ nothing_is_lost () {
 # The log has its blocks in advance, so the tree is the first to need new ones.
 test_expect_success 'a commit of the tree fails' '
 	start_on_thin_volume tree &&
+	wait_for 30 has_spare_segment &&
 	create 20 &&
 	wait_for 30 "test -s tree/data/zkfs-1/tree.1.db-wal" &&
 	fill_pool &&
