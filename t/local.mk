@@ -229,6 +229,9 @@ SH_TESTS = \
 	%D%/t4664-maxbuffer.sh \
 	%D%/t4670-damage.sh \
 	%D%/t4672-damage-trials.sh \
+	%D%/t4674-damaged-member.sh \
+	%D%/t4676-salvage.sh \
+	%D%/t4678-member-trials.sh \
 	%D%/t4700-unusual-starts.sh \
 	%D%/t4800-failover.sh \
 	%D%/t4810-stalled-disk.sh \

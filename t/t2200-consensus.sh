@@ -86,6 +86,14 @@ test_expect_success 'a minority that lost the others does not serve what it has'
 	tells survivors
 '
 
+test_expect_success 'damaged members get their data back from a sound quorum, or wait' '
+	tells damaged && tells mostly-damaged
+'
+
+test_expect_success 'a member that has dropped a commit waits for all voters, but not for long' '
+	tells torn
+'
+
 test_expect_success 'two single servers with data are no ensemble, and keep it' '
 	tells two-alone
 '
@@ -111,6 +119,8 @@ story_of () {
 	case $1 in
 	ignore-marks) echo earlier ;;
 	follow-any-leader|admit-any-learner) echo misdirected ;;
+	damaged-form|damaged-is-member) echo mostly-damaged ;;
+	torn-votes-at-once) echo torn ;;
 	lagging-leads) echo survivors ;;
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;

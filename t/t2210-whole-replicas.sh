@@ -34,6 +34,11 @@ test_expect_success 'seeds of one voter, of two, and of four' '
 	holds $((seeds / 12)) --servers 4+0
 '
 
+test_expect_success 'seeds with damaged disks' '
+	holds $((seeds / 12)) --story damaged &&
+	holds $((seeds / 12)) --story torn
+'
+
 test_expect_success 'seeds in which things break for long' '
 	holds $((seeds / 20)) --seed 100001 --ms 30000
 '

@@ -15,13 +15,6 @@ like_seed () {
 	sed -i "s/^admin.enableServer=false/admin.serverPort=$ret_port/" "$1/zoo.cfg"
 }
 
-# refuses PATTERN ARGUMENT...: zkfsd exits with 2, and says that.
-refuses () {
-	refusal=$1
-	shift
-	test_status 2 timeout 30 "$builddir/zkfsd" "$@" >out 2>err && test_grep "$refusal" err
-}
-
 test_expect_success 'no check is claimed before the first one has passed' '
 	start_zkfsd seed && fill seed 2000 &&
 	status_at seed --json && says "\"data_check_ms\": null" &&
@@ -133,6 +126,15 @@ test_expect_success '--verify and --backup find a damaged pointer map, and --rec
 	"$builddir/zkfsd" --recover map/zoo.cfg && "$builddir/zkfsd" --verify map/zoo.cfg
 '
 
+test_expect_success 'after a write has met damage, the next start repairs the tree' '
+	like_seed loop && last_map=$((($(wc -c <loop/data/zkfs-1/tree.1.db) / 2048 - 2) / 410 * 410 + 1)) &&
+	damage zero loop/data/zkfs-1/tree.1.db $((last_map * 2048)) && start_zkfsd loop &&
+	{ seq -f "delete /n%g" 0 999 | "$zkcli" -q -e -server "$server_addr" || :; } &&
+	soon_logs loop "ERROR.*tree.1.db is damaged" && test_status 1 wait "$server_pid" &&
+	rm loop/pid && start_zkfsd loop && soon_logs loop "was repaired" &&
+	stop_zkfsd loop && "$builddir/zkfsd" --verify loop/zoo.cfg
+'
+
 test_expect_success '--verify finds damage in any part of the history' - <<\EOT
 	start_zkfsd past history.maxBytes=2M && fill past 6000 && stop_zkfsd past &&
 	"$builddir/zkfsd" --verify past/zoo.cfg &&
@@ -155,12 +157,9 @@ test_expect_success 'a read of damaged history is logged' - <<\EOT
 	test_grep "$1: the file is damaged" past/log && stop_zkfsd past
 EOT
 
-prereq_STRACE () { needs_program strace; }
-
 test_expect_success STRACE 'a passing read error at a start deletes no history' - <<\EOT
 	like_seed eio && set -- "$PWD"/eio/data/zkfs-1/history.* &&
-	launch eio strace -D -o eio/trace -P "$1" -e inject=pread64:error=EIO:when=1..2 \
-		"$builddir/zkfsd" -f eio/zoo.cfg &&
+	launch_faulty eio -P "$1" -e inject=pread64:error=EIO:when=1..2 &&
 	serves eio && test_grep INJECTED eio/trace && test -e "$1" && ! grep discarded eio/log &&
 	kill_member eio
 EOT

@@ -9,12 +9,6 @@ test_skip_file_without SQLITE3,KAZOO
 : "${DAMAGE_TRIALS:=20}" "${DAMAGE_SEED:=1}" "${DAMAGE_QUIET_S:=10}"
 seeds=$(seq "$DAMAGE_SEED" $((DAMAGE_SEED + DAMAGE_TRIALS - 1)))
 
-# databases_of NAME: the databases and their WALs, without the spare segment.
-databases_of () {
-	find "$1/data/zkfs-1" \( -name 'state.db*' -o -name 'tree.*' -o -name 'log.*.0*' \) \
-		! -name '*-shm' | sort
-}
-
 # check_agrees_with_start: for the server "trial".
 check_agrees_with_start () {
 	if "$builddir/zkfsd" --check trial/zoo.cfg >/dev/null

@@ -36,7 +36,12 @@ static void look_at_disk(const struct warnings *warnings)
 	const struct summary *syncs = &view->monitor.metrics->summaries[METRIC_FSYNC_TIME];
 	int64_t slowest_ms = summary_quantile(syncs, 990);
 
-	if (view->monitor.data_check.is_damaged)
+	if (view->has_given_up_data)
+		say(warnings, ENSEMBLE_KIND_DAMAGE,
+		    "The server has given up damaged data. It does not vote or serve until a "
+		    "quorum of the others has elected a leader. If they cannot, read \"Damaged "
+		    "data\" in zkfsd-operations(7).");
+	else if (view->monitor.data_check.is_damaged)
 		say(warnings, ENSEMBLE_KIND_DAMAGE,
 		    "The stored data is damaged, and the log names the file. The server still "
 		    "serves from memory, but may not start again. Before you stop it, read "
@@ -45,6 +50,13 @@ static void look_at_disk(const struct warnings *warnings)
 		say(warnings, "repaired",
 		    "The server has repaired damaged files in the last 24 hours. Its log names "
 		    "them. Check the health of the disk.");
+	if (view->has_damaged_files)
+		say(warnings, ENSEMBLE_KIND_DAMAGED_FILES,
+		    "The server keeps damaged files in zkfs-1/damaged, under dataDir and "
+		    "dataLogDir. %s",
+		    view->has_given_up_data
+			    ? "They may hold the last copy of some writes."
+			    : "It no longer needs them, so you can remove that directory.");
 	if (view->room_level > 0)
 		say(warnings, "space",
 		    "The disk is nearly full, and the server stops when it "

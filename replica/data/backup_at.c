@@ -10,10 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "replica/data/import.h"
+#include "replica/data/backup_tree.h"
 #include "replica/store/data_dir.h"
-#include "replica/store/privacy.h"
-#include "replica/store/store_backup.h"
 #include "replica/store/store_reader.h"
 #include "replica/tree/replay.h"
 #include "src/base/local_time.h"
@@ -221,16 +219,6 @@ static int load_txn(zxid_t zxid, struct bytes txn, bool committed, struct error 
 			 (uint64_t)zxid);
 }
 
-/* The ephemerals that came back need their sessions, or a server would never remove them. */
-static void reopen_sessions(const struct backup *backup)
-{
-	struct tree *tree = backup->tree;
-
-	for (const struct tree_session *at = NULL; (at = tree_next_session(tree, at));)
-		if (!at->open && znode_kind_of(at->id, true) == ZNODE_EPHEMERAL)
-			tree_open_session(tree, at->id, backup->config->min_session_timeout_ms);
-}
-
 static int make_tree(struct backup *backup, struct error *ret_error)
 {
 	static const struct store_loader loader = {
@@ -249,44 +237,29 @@ static int make_tree(struct backup *backup, struct error *ret_error)
 	replay_release(&backup->replay);
 	if (error || backup->zxid >= tree_zxid(backup->tree))
 		return error;
-	error = undo_log_rollback_run(backup->rollback, backup->tree, backup->zxid,
-				      request->on_erased, request->data, ret_error);
-	reopen_sessions(backup);
-	return error;
+	return undo_log_rollback_run(backup->rollback, backup->tree, backup->zxid,
+				     request->on_erased, request->data, ret_error);
 }
 
 /* ---- the copy ---- */
 
 /* The accepted epoch is the server's, so that a restore continues above all that clients saw. */
-static int write_store(const char *directory, void *data, struct error *ret_error)
+static int write_copy(struct backup *backup, struct backup_at_summary *ret_summary,
+		      struct error *ret_error)
 {
-	struct backup *backup = data;
-	const struct store_epochs epochs = {
+	struct backup_tree copy = {
+		.tree = backup->tree,
+		.config = backup->config,
+		.source = &backup->files,
 		.accepted_epoch = number_max(backup->reader.state.accepted_epoch,
 					     zxid_epoch(backup->logged_zxid)),
-		.current_epoch = zxid_epoch(tree_zxid(backup->tree)),
-		.standing = ZAB_COPY,
-		.marks = bytes_of("", 0),
 	};
-	struct config config;
-	struct import import;
 	int error;
 
-	config_init(&config);
-	config.data_dir = config.data_log_dir = (char *)directory;
-	error = import_open(&import, &config, ret_error);
-	if (!error && (privacy_give_to_store(directory, backup->files.data) < 0 ||
-		       privacy_give_to_store(directory, backup->files.log) < 0))
-		error = error_of_file(ret_error, directory);
-	if (!error)
-		error = import_load(&import, ret_error);
-	if (!error) {
-		error = import_install_tree(&import, backup->tree, &epochs, ret_error);
-		backup->tree = NULL;
-	}
-	import_close(&import);
-	config.data_dir = config.data_log_dir = NULL;
-	config_release(&config);
+	ret_summary->zxid = tree_zxid(backup->tree);
+	error = backup_tree_write(&copy, backup->request->dir, &ret_summary->znode_count,
+				  ret_error);
+	backup->tree = copy.tree;
 	return error;
 }
 
@@ -326,11 +299,8 @@ int backup_at(const struct config *config, const struct backup_at_request *reque
 	error = await_moment(&backup, ret_error);
 	if (!error)
 		error = make_tree(&backup, ret_error);
-	if (!error) {
-		ret_summary->zxid = tree_zxid(backup.tree);
-		error = store_backup_make(request->dir, ret_summary->zxid, write_store, &backup,
-					  &ret_summary->znode_count, ret_error);
-	}
+	if (!error)
+		error = write_copy(&backup, ret_summary, ret_error);
 	close_files(&backup);
 out:
 	tree_free(backup.tree);

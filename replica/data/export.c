@@ -13,6 +13,7 @@
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store.h"
+#include "replica/store/store_quarantine.h"
 #include "replica/tree/apache_writer.h"
 #include "replica/tree/txn.h"
 #include "src/base/mem.h"
@@ -59,6 +60,8 @@ static int open_export(struct export *export, const struct config *config, struc
 				   ret_error);
 	if (!error)
 		error = recovery_read(export->store, config, &export->data, ret_error);
+	if (!error && store_state(export->store)->standing == ZAB_DAMAGED)
+		error = store_quarantine_refuse(config->data_dir, ret_error);
 	return error;
 }
 

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/data/libdata.a
 replica_data_libdata_a_SOURCES = \
 	%D%/backup_at.c %D%/backup_at.h \
+	%D%/backup_tree.c %D%/backup_tree.h \
 	%D%/export.c %D%/export.h \
 	%D%/import.c %D%/import.h \
 	%D%/oversized.c %D%/oversized.h \
@@ -9,9 +10,11 @@ replica_data_libdata_a_SOURCES = \
 	%D%/reload.c %D%/reload.h \
 	%D%/restore.c %D%/restore.h \
 	%D%/restore_source.c %D%/restore_source.h \
+	%D%/salvage.c %D%/salvage.h \
 	%D%/snapshot_file.c %D%/snapshot_file.h \
 	%D%/takeover.c %D%/takeover.h \
 	%D%/takeover_mark.c %D%/takeover_mark.h \
 	%D%/translation.c %D%/translation.h \
+	%D%/triage.c %D%/triage.h \
 	%D%/verify.c %D%/verify.h \
 	%D%/wrong_tree.c %D%/wrong_tree.h

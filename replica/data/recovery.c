@@ -82,6 +82,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 		.tree_zxid = state->tree_zxid,
 		.tree_digest = state->tree_digest,
 		.is_tree_wrong = wrong_tree_is_flagged(config->data_dir),
+		.has_torn_log = state->has_torn_log,
 		.committed_zxid = state->committed_zxid,
 	};
 	struct replica *replica;

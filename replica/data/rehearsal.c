@@ -6,6 +6,7 @@
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/data/translation.h"
+#include "replica/data/triage.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_reader.h"
@@ -78,7 +79,8 @@ int rehearsal_run(const struct config *config, struct buf *notes, struct error *
 {
 	char *data = data_dir_databases(config->data_dir);
 	char *log = data_dir_databases(config->data_log_dir);
-	struct store_files files = {.data = data, .log = log};
+	struct store_files files = {
+		.data = data, .log = log, .may_be_given_up = config_is_ensemble(config)};
 	struct store_state state = {.standing = ZAB_EMPTY};
 	bool is_running = data_dir_is_locked(data);
 	bool is_replaced = store_replace_is_pending(config->data_dir);
@@ -93,8 +95,10 @@ int rehearsal_run(const struct config *config, struct buf *notes, struct error *
 			&(struct store_dir){
 				.data = data, .log = log, .log_fd = disk_exists(log) ? -1 : 0},
 			ret_error);
-	error = store_advise(error, ret_error);
-	if (!error && !is_replaced && !is_running)
+	if (error)
+		error = store_advise(is_running ? error : triage_check(config, error, ret_error),
+				     ret_error);
+	else if (!is_replaced && !is_running)
 		error = takeover_check(config, &state, ret_error);
 	if (is_running)
 		buf_append_text(notes,

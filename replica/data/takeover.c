@@ -134,8 +134,10 @@ static int choose_between(struct takeover *takeover, struct error *ret_error)
 {
 	if (!is_ensemble(takeover))
 		return refuse_both(takeover, ret_error);
-	takeover->replaces =
-		ends_above(takeover, own(takeover)->current_epoch, own(takeover)->logged_zxid);
+	/* A damaged member does not know how far it had come in its epoch. */
+	takeover->replaces = ends_above(
+		takeover, own(takeover)->current_epoch,
+		own(takeover)->standing == ZAB_DAMAGED ? INT64_MAX : own(takeover)->logged_zxid);
 	takeover->plan = takeover->replaces ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
 	log_info("takeover",
 		 "Apache's server has served since: its data ends at epoch %" PRId64

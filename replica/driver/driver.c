@@ -320,6 +320,14 @@ static void say_where_log_was(const struct driver *driver)
 	const struct store_state *state = store_state(driver->store);
 	uint64_t zxid = (uint64_t)state->tree_zxid;
 
+	if (state->has_torn_log)
+		log_warn("store",
+			 "an incomplete commit after zxid 0x%" PRIx64
+			 " was dropped, which is normal after a crash%s",
+			 (uint64_t)state->logged_zxid,
+			 config_is_ensemble(driver->config)
+				 ? "; this server waits briefly for all voters before it votes"
+				 : "");
 	if (state->log_place == STORE_LOG_MOVED)
 		log_info("store", "the log was in %s, and is in %s now", driver->data_path,
 			 driver->log_path);

@@ -6,8 +6,11 @@
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
 #include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
 #include "replica/peers/peers_loopback.h"
+#include "replica/store/store_quarantine.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -136,6 +139,10 @@ static void examine(struct driver_checkup *checkup)
 	driver_look_for_room(driver);
 	driver_look(driver, &(struct driver_sight){0}, &view);
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
+	view.has_damaged_files = disk_exists_in(driver->data_path, STORE_QUARANTINE_FOLDER) ||
+				 disk_exists_in(driver->log_path, STORE_QUARANTINE_FOLDER);
+	view.has_given_up_data = store_state(driver->store)->standing == ZAB_DAMAGED ||
+				 driver->repair->awaits_leader;
 	look_at_loopback(checkup, &result);
 	if (driver->peers->move.due_ms != 0)
 		ensemble_add_warning(&result, bytes_of_text("port"),

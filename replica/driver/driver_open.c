@@ -8,6 +8,7 @@
 
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
+#include "replica/data/triage.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_store.h"
@@ -71,6 +72,10 @@ static int look_at_apache_data(struct driver *driver, struct error *ret_error)
 	bool is_due;
 	int error = takeover_open(driver->config, &takeover, &is_due, ret_error);
 
+	if (error && triage_run(driver->config, error, ret_error) == 0) {
+		ret_error->text[0] = '\0';
+		error = takeover_open(driver->config, &takeover, &is_due, ret_error);
+	}
 	if (error)
 		return explain(driver, error, ret_error);
 	if (is_due)
@@ -81,7 +86,7 @@ static int look_at_apache_data(struct driver *driver, struct error *ret_error)
 	return error;
 }
 
-int driver_open_store(struct driver *driver, struct error *ret_error)
+static int load_store(struct driver *driver, struct error *ret_error)
 {
 	struct store_options options = {
 		.data_dir = driver->config->data_dir,
@@ -89,23 +94,39 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 		.myid = config_is_ensemble(driver->config) ? driver->config->myid : STORE_MYID_NONE,
 		.gathers = true,
 	};
+	int error = store_open(&options, &driver_store_events, driver, &driver->store, ret_error);
+
+	if (error < 0)
+		return error;
+	data_dir_remove_address(driver->data_path);
+	error = recovery_run(driver->store, driver->config, driver->metrics,
+			     driver_open_undo_log(driver), &driver->replica, ret_error);
+	if (error < 0) {
+		undo_log_unload(driver->undo_log);
+		store_close(driver->store);
+		driver->store = NULL;
+	}
+	return error;
+}
+
+int driver_open_store(struct driver *driver, struct error *ret_error)
+{
 	int error = make_directories(driver, ret_error);
 
 	if (error < 0)
 		return error;
 	ret_error->text[0] = '\0'; /* the readers of Apache's files look whether it is set */
-	error = store_replace_resume(options.data_dir, options.log_dir, ret_error);
+	error = store_replace_resume(driver->config->data_dir, driver->config->data_log_dir,
+				     ret_error);
 	if (error < 0)
 		return error;
 	error = look_at_apache_data(driver, ret_error);
 	if (error < 0)
 		return error;
-	error = store_open(&options, &driver_store_events, driver, &driver->store, ret_error);
-	if (error < 0)
-		return explain(driver, error, ret_error);
-	data_dir_remove_address(driver->data_path);
-	error = recovery_run(driver->store, driver->config, driver->metrics,
-			     driver_open_undo_log(driver), &driver->replica, ret_error);
+	error = load_store(driver, ret_error);
+	if (error < 0 && triage_run(driver->config, error, ret_error) == 0)
+		error = load_store(driver, ret_error);
+	uv_update_time(&driver->loop->uv);
 	if (error < 0)
 		return explain(driver, error, ret_error);
 	replica_set_reporting(driver->replica, driver->metrics, log_level() == LOG_LEVEL_DEBUG);

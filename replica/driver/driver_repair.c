@@ -26,7 +26,7 @@ size_t driver_count_recent_repairs(const struct driver *driver)
 	const struct driver_repair *repair = driver->repair;
 	size_t count = 0;
 
-	while (count < DRIVER_REPAIRS_MAX && count < repair->count &&
+	while (count < STORE_REPAIRS_MAX && count < repair->count &&
 	       loop_now_ms(driver->loop) - repair->ended_ms[count] < DAY_MS)
 		count++;
 	return count;
@@ -67,10 +67,10 @@ static int find_obstacle(const struct driver *driver, const struct tree *tree,
 		return error_set(ret_error, -EPERM, "dataCheck.repair is false");
 	if (driver->repair->bad_memory_generation == store_state(driver->store)->generation)
 		return error_set(ret_error, -EBADMSG, "the tree in memory is damaged too");
-	if (driver_count_recent_repairs(driver) == DRIVER_REPAIRS_MAX)
+	if (driver_count_recent_repairs(driver) == STORE_REPAIRS_MAX)
 		return error_set(ret_error, -EIO,
 				 "it was already repaired %d times in 24 hours: replace the disk",
-				 DRIVER_REPAIRS_MAX);
+				 STORE_REPAIRS_MAX);
 	return check_space(driver, tree_data_size(tree) + ROW_SIZE * tree_znode_count(tree),
 			   ret_error);
 }
@@ -206,10 +206,23 @@ static void note_success(struct driver *driver)
 		sizeof(repair->ended_ms) - sizeof(repair->ended_ms[0]));
 	repair->ended_ms[0] = loop_now_ms(driver->loop);
 	repair->count++;
-	repair->phase = STORE_REPAIR_NONE;
 	log_warn("store",
 		 "the damaged data was repaired in %" PRId64 " ms; check the health of the disk",
 		 repair->ended_ms[0] - repair->began_ms);
+}
+
+static void watch_for_leaders_data(struct driver *driver)
+{
+	struct driver_repair *repair = driver->repair;
+	bool is_damaged = store_state(driver->store)->standing == ZAB_DAMAGED;
+
+	if (is_damaged == repair->awaits_leader || driver->disk->staging != DRIVER_STAGING_NOTHING)
+		return;
+	repair->awaits_leader = is_damaged;
+	if (is_damaged)
+		repair->began_ms = loop_now_ms(driver->loop);
+	else
+		note_success(driver);
 }
 
 bool driver_is_repairing(const struct driver *driver)
@@ -221,8 +234,11 @@ void driver_tend_repair(struct driver *driver)
 {
 	driver->repair->must_look_again = false;
 	if (driver->repair->phase == STORE_REPAIR_SWITCHING &&
-	    store_repair_phase(driver->store) == STORE_REPAIR_NONE)
+	    store_repair_phase(driver->store) == STORE_REPAIR_NONE) {
+		driver->repair->phase = STORE_REPAIR_NONE;
 		note_success(driver);
+	}
+	watch_for_leaders_data(driver);
 	if (driver->repair->phase == STORE_REPAIR_NONE)
 		begin_if_damaged(driver);
 	if (driver->repair->phase == STORE_REPAIR_COPYING)

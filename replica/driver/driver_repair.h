@@ -7,9 +7,6 @@
 
 /* When the scrub has found damage, the server writes new files from its memory (store_repair.h). */
 
-/* A disk that needs more repairs than this in a day does not keep what is written to it. */
-enum { DRIVER_REPAIRS_MAX = 3 };
-
 struct driver_repair {
 	enum store_repair_phase phase; /* The store had this phase at the end of the last turn. */
 	struct tree_copy copy;         /* It is in use while the phase is COPYING. */
@@ -17,10 +14,11 @@ struct driver_repair {
 	msec_t began_ms;
 	uint32_t bad_memory_generation; /* The tree in memory was damaged in this generation. */
 	bool must_look_again; /* The store was changing its files when a stopping server looked. */
+	bool awaits_leader;   /* The member has given up its data (store_quarantine.h). */
 	bool has_begun_at_stop;
 	bool has_logged_obstacle;
 	uint64_t count;
-	msec_t ended_ms[DRIVER_REPAIRS_MAX]; /* These are the last repairs, the newest first. */
+	msec_t ended_ms[STORE_REPAIRS_MAX]; /* These are the last repairs, the newest first. */
 };
 
 /* Call this once in a turn, before driver_write_tree. */

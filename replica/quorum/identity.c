@@ -31,7 +31,8 @@ bool identity_is_freshly_restored(const struct identity_holder *holder)
 
 static bool is_of_ensemble(const struct identity_holder *holder)
 {
-	return holder->standing == ZAB_MEMBER || holder->standing == ZAB_FORMING;
+	return holder->standing == ZAB_MEMBER || holder->standing == ZAB_FORMING ||
+	       holder->standing == ZAB_DAMAGED;
 }
 
 /*
@@ -77,12 +78,22 @@ static bool has_missed_founding(const struct identity_holder *own,
 
 /* ---- IDs ---- */
 
+static bool has_had_data(const struct identity_holder *holder)
+{
+	return holder->logged != 0 || holder->standing == ZAB_DAMAGED;
+}
+
+bool identity_is_binding(const struct identity_holder *holder)
+{
+	return is_of_ensemble(holder) && has_had_data(holder);
+}
+
 /* A founding can fail before a quorum has the ID. A later one then has a higher epoch. */
 static bool is_of_failed_founding(const struct identity_holder *holder,
 				  const struct identity_holder *other)
 {
-	return holder->logged == 0 &&
-	       (other->logged == 0 || holder->current_epoch < other->current_epoch);
+	return !has_had_data(holder) &&
+	       (!has_had_data(other) || holder->current_epoch < other->current_epoch);
 }
 
 bool identity_have_different_ids(const struct identity_holder *a, const struct identity_holder *b)

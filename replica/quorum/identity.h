@@ -73,5 +73,7 @@ enum identity_conflict {
 /* The peer's accepted_epoch may be out of date, and is not used. */
 enum identity_conflict identity_compare(const struct identity_holder *own,
 					const struct identity_holder *peer);
+/* An ID without a transaction may come from a founding that failed, so it binds no server. */
+bool identity_is_binding(const struct identity_holder *holder);
 
 #endif

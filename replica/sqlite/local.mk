@@ -2,6 +2,7 @@ noinst_LIBRARIES += replica/sqlite/libsqlite.a
 replica_sqlite_libsqlite_a_SOURCES = \
 	%D%/others.c %D%/others.h \
 	%D%/store_append.c %D%/store_append.h \
+	%D%/store_carve.c %D%/store_carve.h \
 	%D%/store_db.c %D%/store_db.h \
 	%D%/store_format.h \
 	%D%/store_live.c %D%/store_live.h \

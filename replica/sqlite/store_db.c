@@ -350,10 +350,14 @@ static bool has_unreadable_header(const struct store_db *db)
 static int open_with(struct store_db *db, const char *vfs, const char *path, int flags,
 		     const atomic_bool *is_hurried, struct error *ret_error)
 {
+	struct stat status;
 	int error;
 	int on;
 
 	*db = (struct store_db){.is_hurried = is_hurried};
+	/* SQLite would take an empty file for a new database, and delete its WAL. */
+	if (stat(path, &status) == 0 && S_ISREG(status.st_mode) && status.st_size <= 1)
+		return error_set(ret_error, -EBADMSG, "%s is damaged: it is empty", path);
 	error = connect_to(db, vfs, path, flags, ret_error);
 	/* This can't fail on an open connection. */
 	if (!error)
@@ -366,7 +370,7 @@ static int open_with(struct store_db *db, const char *vfs, const char *path, int
 	/* Somebody may have changed it while no server ran. */
 	if (!error && (flags & SQLITE_OPEN_READWRITE))
 		error = switch_journal(db, "wal", ret_error);
-	if (error == -EIO && is_hurried && has_unreadable_header(db))
+	if (error == -EIO && (flags & SQLITE_OPEN_READONLY) && has_unreadable_header(db))
 		error = store_db_damaged(db, ret_error, "%s", sqlite3_errmsg(db->sqlite));
 	if (error)
 		store_db_close(db);

@@ -73,6 +73,8 @@ struct wal {
 	uint32_t sum[2];
 	uint8_t *frame; /* the last one read, and where it was */
 	long frame_at;
+	size_t read_size; /* It is less than a frame at the end of the file. */
+	bool is_torn;
 };
 
 static uint32_t word_at(const struct wal *wal, const uint8_t *at)
@@ -120,7 +122,8 @@ static bool read_frame(struct wal *wal)
 	size_t size = STORE_WAL_FRAME_HEADER_SIZE + wal->page_size;
 
 	wal->frame_at = ftell(wal->file);
-	return fread(wal->frame, 1, size, wal->file) == size;
+	wal->read_size = fread(wal->frame, 1, size, wal->file);
+	return wal->read_size == size;
 }
 
 static uint32_t frame_page(const struct wal *wal)
@@ -182,6 +185,7 @@ static bool rest_is_one_commit(struct wal *wal)
 	uint32_t page = 0;
 
 	while (read_frame(wal)) {
+		wal->is_torn |= frame_is_of_this_wal(wal);
 		if (!frame_is_of_this_wal(wal) || !frame_claim_is_whole(wal))
 			continue;
 		if (committed || frame_page(wal) <= page)
@@ -189,6 +193,7 @@ static bool rest_is_one_commit(struct wal *wal)
 		committed = frame_is_commit(wal);
 		page = frame_page(wal);
 	}
+	wal->is_torn |= wal->read_size >= FRAME_CLAIM_SIZE && frame_is_of_this_wal(wal);
 	return true;
 }
 
@@ -251,7 +256,7 @@ static void close_wal(struct wal *wal)
 	free(wal->name);
 }
 
-int store_wal_check(const char *database, struct error *ret_error)
+int store_wal_check_end(const char *database, bool *ret_is_torn, struct error *ret_error)
 {
 	struct wal wal;
 	char *buffer = mem_alloc(READ_SIZE);
@@ -262,9 +267,19 @@ int store_wal_check(const char *database, struct error *ret_error)
 		(void)setvbuf(wal.file, buffer, _IOFBF, READ_SIZE);
 		error = check_file(&wal, ret_error);
 	}
+	if (wal.file && ferror(wal.file))
+		error = error_set(ret_error, -EIO, "%s can't be read", wal.name);
+	*ret_is_torn = wal.is_torn;
 	close_wal(&wal);
 	free(buffer);
 	return error;
+}
+
+int store_wal_check(const char *database, struct error *ret_error)
+{
+	bool is_torn;
+
+	return store_wal_check_end(database, &is_torn, ret_error);
 }
 
 static bool is_intact_up_to(struct wal *wal, const struct store_wal_end *end)
@@ -330,6 +345,93 @@ int store_wal_count_commits(struct bytes content)
 					     bytes_size(content) - STORE_WAL_HEADER_SIZE));
 	free(wal.frame);
 	return count;
+}
+
+uint32_t store_wal_page_size(struct bytes content)
+{
+	struct wal wal = {0};
+
+	return bytes_size(content) >= STORE_WAL_HEADER_SIZE && parse_header(&wal, content.data)
+		       ? wal.page_size
+		       : 0;
+}
+
+/* Move to a frame of a WAL in memory. Return whether it continues from the stored checksum. */
+static bool take_frame(struct wal *wal, const uint8_t *content, size_t index)
+{
+	size_t size = STORE_WAL_FRAME_HEADER_SIZE + wal->page_size;
+	const uint8_t *frame = content + STORE_WAL_HEADER_SIZE + index * size;
+	const uint8_t *sum =
+		index == 0 ? content + HEADER_SUMMED_SIZE : frame - size + FRAME_CLAIM_SIZE;
+
+	memcpy(wal->frame, frame, size);
+	wal->sum[0] = endian_get_u32(sum);
+	wal->sum[1] = endian_get_u32(sum + 4);
+	return frame_continues(wal);
+}
+
+/* Return whether one bad bit in the page number explains the wrong checksum of this frame. */
+static bool has_flipped_number(struct wal *wal)
+{
+	const uint32_t number = frame_page(wal);
+	bool has = false;
+
+	for (int bit = 0; bit < 32 && !has; bit++) {
+		endian_put_u32(wal->frame, number ^ UINT32_C(1) << bit);
+		has = frame_continues(wal);
+	}
+	endian_put_u32(wal->frame, number);
+	return has;
+}
+
+/* Without a header, the salts and the byte order are those of the first intact frame. */
+static bool find_salts(struct wal *wal, const uint8_t *content, size_t count)
+{
+	for (size_t i = 0; i < 2 * count; i++) {
+		const uint8_t *frame = content + STORE_WAL_HEADER_SIZE +
+				       i / 2 * (STORE_WAL_FRAME_HEADER_SIZE + wal->page_size);
+
+		wal->big_endian = i % 2;
+		wal->salt[0] = endian_get_u32(frame + 8);
+		wal->salt[1] = endian_get_u32(frame + 12);
+		if (take_frame(wal, content, i / 2))
+			return true;
+	}
+	return false;
+}
+
+struct store_wal_frame *store_wal_list_frames(struct bytes content, uint32_t page_size,
+					      size_t *ret_count)
+{
+	const size_t size = STORE_WAL_FRAME_HEADER_SIZE + page_size;
+	const uint8_t *bytes = content.data;
+	struct store_wal_frame *frames;
+	struct wal wal = {.frame = mem_alloc(size)};
+	size_t count = 0;
+	bool has_header;
+
+	if (bytes_size(content) > STORE_WAL_HEADER_SIZE &&
+	    memcmp(bytes, STORE_WAL_MARK, STORE_WAL_HEADER_SIZE) != 0)
+		count = (bytes_size(content) - STORE_WAL_HEADER_SIZE) / size;
+	has_header = count > 0 && parse_header(&wal, bytes);
+	wal.page_size = page_size;
+	if (!has_header && !find_salts(&wal, bytes, count))
+		count = 0;
+	frames = mem_zalloc((count + 1) * sizeof(*frames));
+	for (size_t i = 0; i < count; i++) {
+		frames[i].is_intact = take_frame(&wal, bytes, i);
+		frames[i].is_anonymous =
+			!frames[i].is_intact && (!frame_is_of_this_wal(&wal) ||
+						 frame_page(&wal) == 0 || has_flipped_number(&wal));
+		if (!frame_is_of_this_wal(&wal))
+			continue;
+		frames[i].page_number = frame_page(&wal);
+		frames[i].page_count = endian_get_u32(wal.frame + 4);
+		frames[i].page = bytes + STORE_WAL_HEADER_SIZE + (i + 1) * size - page_size;
+	}
+	free(wal.frame);
+	*ret_count = count;
+	return frames;
 }
 
 int store_wal_sync(const char *database, struct error *ret_error)

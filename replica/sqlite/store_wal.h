@@ -23,6 +23,8 @@
  * as by store_wal_sync; with plain SQLite (store_probe.h) that is all.
  */
 int store_wal_check(const char *database, struct error *ret_error);
+/* The same, but also report whether a part of one more commit follows the end. */
+int store_wal_check_end(const char *database, bool *ret_is_torn, struct error *ret_error);
 
 /* The wal-index of an open database says where its WAL ends. */
 struct store_wal_end {
@@ -36,6 +38,22 @@ int store_wal_check_up_to(const char *database, const struct store_wal_end *end,
 
 /* The commits of a whole WAL in memory; -1 if it is not as store_wal_check expects. */
 int store_wal_count_commits(struct bytes content);
+
+/* Return the page size in the header of a WAL in memory, or 0 if that header is invalid. */
+uint32_t store_wal_page_size(struct bytes content);
+
+struct store_wal_frame {
+	uint32_t page_number;
+	uint32_t page_count; /* The database has this size after a commit; other frames have 0. */
+	const uint8_t
+		*page;  /* NULL: the frame does not belong to this WAL, as far as can be seen. */
+	bool is_intact; /* Its checksum continues from the one that its predecessor has stored. */
+	bool is_anonymous; /* Damage may have hit its page number. */
+};
+
+/* List all frames of a WAL in memory, however damaged it is. The caller frees the list. */
+struct store_wal_frame *store_wal_list_frames(struct bytes content, uint32_t page_size,
+					      size_t *ret_count);
 
 /*
  * What a WAL begins with that was made ahead for a new database (store_spare.h),

@@ -14,12 +14,16 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_generation.c \
 	%D%/store_lag.c %D%/store_lag.h \
 	%D%/store_log_place.c %D%/store_log_place.h \
+	%D%/store_position.c %D%/store_position.h \
+	%D%/store_quarantine.c %D%/store_quarantine.h \
 	%D%/store_queue.c \
 	%D%/store_read_log.c \
 	%D%/store_reader.c %D%/store_reader.h \
 	%D%/store_recover.c %D%/store_recover.h \
 	%D%/store_repair.c %D%/store_repair.h \
 	%D%/store_replace.c %D%/store_replace.h \
+	%D%/store_salvage_log.c %D%/store_salvage_log.h \
+	%D%/store_salvage_tree.c %D%/store_salvage_tree.h \
 	%D%/store_scrub.c %D%/store_scrub.h %D%/store_scrub_impl.h \
 	%D%/store_scrub_names.c \
 	%D%/store_scrub_pass.c \
@@ -34,6 +38,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_tree_load.c \
 	%D%/store_tree_schema.h \
 	%D%/store_tree_write.c \
+	%D%/store_triage.c %D%/store_triage.h \
 	%D%/store_truncate.c %D%/store_truncate.h \
 	%D%/store_work.c %D%/store_work.h \
 	%D%/store_writeout.c %D%/store_writeout.h

@@ -10,6 +10,7 @@
 #include "replica/sqlite/store_resync.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_log_place.h"
+#include "replica/store/store_quarantine.h"
 #include "replica/store/store_truncate.h"
 #include "replica/store/store_work.h"
 #include "src/base/assert.h"
@@ -53,6 +54,8 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 	int error;
 
 	error = store_dir_check_new(&store->dir, ret_error);
+	if (!error)
+		error = store_position_remove(&store->dir, ret_error);
 	if (!error && disk_exists(tree))
 		error = check_tree_is_new(store, ret_error);
 	else if (!error)
@@ -127,6 +130,11 @@ static int open_files(struct store *store, const struct store_options *options,
 	if (!error)
 		error = store_state_check_myid(&store->dir, &store->state_db.row, options->myid,
 					       ret_error);
+	if (!error && store->state_db.row.standing == ZAB_DAMAGED)
+		error = store->is_standalone
+				? store_quarantine_refuse(store->dir.data, ret_error)
+				: store_quarantine_finish(&store->dir, &store->state_db.row,
+							  ret_error);
 	if (error)
 		return error;
 	store->generation = store->state_db.row.generation;
@@ -214,6 +222,7 @@ static void free_store(struct store *store)
 	ASSERT(store->snapshot_count == 0);
 	store_release_generations(store);
 	store_segment_close(&store->segment);
+	store_position_close(&store->position);
 	store_tree_close(&store->tree);
 	store_state_close(&store->state_db);
 	store_dir_close(&store->dir);
@@ -384,7 +393,9 @@ static int tidy(struct store *store, const struct store_recovered *recovered,
 	row.myid = store->state.myid;
 	row.standing = standing_of(store, recovered->logged_zxid);
 	row.logged_zxid = recovered->logged_zxid;
-	row.log_ends = 1;
+	/* A member finds a torn commit at each start, until it has logged something newer. */
+	store->has_doubtful_end = recovered->is_torn && !store->is_standalone;
+	row.log_ends = !store->has_doubtful_end;
 	row.segment_zxid = 0;
 	if (recovered->segment_count > 0)
 		row.segment_zxid = recovered->segments[recovered->segment_count - 1].first_zxid;
@@ -408,6 +419,7 @@ static void note_recovered(struct store *store, const struct store_recovered *re
 	store->is_tree_durable = !store->tree.needs_resync;
 	store->state.logged_zxid = recovered->logged_zxid;
 	store->state.committed_zxid = recovered->committed_zxid;
+	store->state.has_torn_log = recovered->is_torn;
 	store->state.standing = (enum zab_standing)store->state_db.row.standing;
 	store->state.marks = store->state_db.row.marks;
 	store->handed_zxid = store->state.tree_zxid;
@@ -590,13 +602,15 @@ static void note_close(struct store *store)
 	struct store_state_row row = store->state_db.row;
 	struct error why;
 
+	row.log_ends = !store->has_doubtful_end;
 	row.logged_zxid = store->durable_zxid;
-	row.log_ends = 1;
 	/* All that is lost with it is that knowledge; the process ends anyway. */
 	if (!store->state_db.row.log_ends)
 		(void)store_state_write(&store->state_db, &row, &why);
 	else
 		(void)store_state_checkpoint(&store->state_db, &why);
+	if (store->state_db.row.logged_zxid == store->durable_zxid)
+		(void)store_position_remove(&store->dir, &why);
 }
 
 void store_close(struct store *store)

@@ -54,9 +54,8 @@
  *  5. what store_load gave is as durable, also if the last process ended with a failed sync
  *     (replica/sqlite/store_resync.h)
  *
- * What 4 leaves out, because no disk tells: damage to the very last commit
- * before a crash looks like a commit that the crash tore. After store_close it
- * is told apart, too.
+ * Invariant 4 has one limit. After a power failure, commits that a disk loses beyond the tree and
+ * the recorded position (store_position.h) look like commits that were never made.
  */
 struct store;
 
@@ -167,6 +166,7 @@ struct store_state {
 	enum zab_standing standing;
 	struct store_marks marks; /* likewise; none after a zkfsd that kept none */
 	enum store_log_place log_place;
+	bool has_torn_log; /* The load has dropped an incomplete commit. */
 };
 
 /*

@@ -375,6 +375,7 @@ static int each_name(const struct store_dir *dir, const char *path,
 
 struct log_list {
 	uint32_t generation;
+	bool has_remains;
 	zxid_t *zxids;
 	size_t count;
 };
@@ -383,10 +384,16 @@ static int list_log(const struct store_dir *dir, const char *path, const char *n
 		    struct error *ret_error)
 {
 	struct log_list *list = data;
+	char *beside = list->has_remains ? database_of(name) : NULL;
 	uint32_t generation;
 	zxid_t zxid;
+	bool is_new = parse_log_name(beside ? beside : name, &generation, &zxid) &&
+		      generation == list->generation;
 
-	if (!parse_log_name(name, &generation, &zxid) || generation != list->generation)
+	free(beside);
+	for (size_t i = 0; is_new && i < list->count; i++)
+		is_new = list->zxids[i] != zxid;
+	if (!is_new)
 		return 0;
 	list->zxids = mem_realloc(list->zxids, (list->count + 1) * sizeof(*list->zxids));
 	list->zxids[list->count++] = zxid;
@@ -401,10 +408,9 @@ static int compare_zxids(const void *a, const void *b)
 	return (*of_a > *of_b) - (*of_a < *of_b);
 }
 
-int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
-			size_t *ret_count, struct error *ret_error)
+static int list_logs(const struct store_dir *dir, struct log_list list, zxid_t **ret_zxids,
+		     size_t *ret_count, struct error *ret_error)
 {
-	struct log_list list = {.generation = generation};
 	int error;
 
 	error = each_name(dir, dir->log, list_log, &list, ret_error);
@@ -417,6 +423,20 @@ int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t
 	*ret_zxids = list.zxids;
 	*ret_count = list.count;
 	return 0;
+}
+
+int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
+			size_t *ret_count, struct error *ret_error)
+{
+	return list_logs(dir, (struct log_list){.generation = generation}, ret_zxids, ret_count,
+			 ret_error);
+}
+
+int store_dir_list_remains(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
+			   size_t *ret_count, struct error *ret_error)
+{
+	return list_logs(dir, (struct log_list){.generation = generation, .has_remains = true},
+			 ret_zxids, ret_count, ret_error);
 }
 
 struct log_range {
@@ -535,6 +555,68 @@ int store_dir_remove_generation(const struct store_dir *dir, uint32_t generation
 	if (!error && dir->log_fd != dir->data_fd)
 		error = each_name(dir, dir->log, remove_if_of_generation, &generation, ret_error);
 	return error;
+}
+
+struct move {
+	uint32_t generation;
+	const char *folder;
+};
+
+static int move_if_of_generation(const struct store_dir *dir, const char *path, const char *name,
+				 void *data, struct error *ret_error)
+{
+	const struct move *move = data;
+	char *from = mem_printf("%s/%s", path, name);
+	char *folder = mem_printf("%s/%s", path, move->folder);
+	char *to = mem_printf("%s/%s", folder, name);
+	char *beside = database_of(name);
+	uint32_t found;
+	int error = 0;
+
+	if (generation_of(name, &found) && found == move->generation &&
+	    !is_being_made(beside ? beside : name)) {
+		error = make_directory(folder, ret_error);
+		if (!error && (rename(from, to) != 0 || disk_sync_parent(to) < 0))
+			error = error_of_file(ret_error, to);
+	}
+	free(beside);
+	free(to);
+	free(folder);
+	free(from);
+	return error;
+}
+
+int store_dir_move_generation(const struct store_dir *dir, uint32_t generation, const char *folder,
+			      struct error *ret_error)
+{
+	struct move move = {.generation = generation, .folder = folder};
+	int error = each_name(dir, dir->data, move_if_of_generation, &move, ret_error);
+
+	if (!error && !dir->lacks_log)
+		error = each_name(dir, dir->log, move_if_of_generation, &move, ret_error);
+	return error;
+}
+
+static int note_generation(const struct store_dir *dir, const char *path, const char *name,
+			   void *data, struct error *ret_error)
+{
+	uint32_t *lowest = data;
+	uint32_t found;
+
+	if (generation_of(name, &found) && (*lowest == 0 || found < *lowest))
+		*lowest = found;
+	return 0;
+}
+
+uint32_t store_dir_lowest_generation(const struct store_dir *dir)
+{
+	uint32_t lowest = 0;
+	struct error why;
+
+	/* A directory that cannot be read contributes nothing. */
+	(void)each_name(dir, dir->data, note_generation, &lowest, &why);
+	(void)each_name(dir, dir->log, note_generation, &lowest, &why);
+	return lowest;
 }
 
 static int refuse_if_old(const struct store_dir *dir, const char *path, const char *name,

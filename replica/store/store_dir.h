@@ -74,6 +74,15 @@ int store_dir_remove_but_wal(const struct store_dir *dir, const char *path, cons
 /* The first zxids of a generation's log segments, ascending; the caller frees them. */
 int store_dir_list_logs(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
 			size_t *ret_count, struct error *ret_error);
+/* The same, but a segment also counts if only its WAL is left. */
+int store_dir_list_remains(const struct store_dir *dir, uint32_t generation, zxid_t **ret_zxids,
+			   size_t *ret_count, struct error *ret_error);
+/* Return the lowest generation that has a file, or 0. */
+uint32_t store_dir_lowest_generation(const struct store_dir *dir);
+
+/* Move the tree and the log of a generation into a folder of that name in their directories. */
+int store_dir_move_generation(const struct store_dir *dir, uint32_t generation, const char *folder,
+			      struct error *ret_error);
 
 /* Remove the log segments of a generation whose first zxids are from min to max. */
 int store_dir_remove_logs(const struct store_dir *dir, uint32_t generation, zxid_t min, zxid_t max,

@@ -20,6 +20,8 @@
 
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_position.h"
+#include "replica/store/store_quarantine.h"
 #include "replica/store/store_recover.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
@@ -139,7 +141,8 @@ static int check_unchanged(const struct store_reader *reader, struct error *ret_
 	if (error)
 		return error;
 	if (now.generation == before->generation && now.truncate_zxid == before->truncate_zxid &&
-	    now.current_epoch == before->current_epoch && now.logged_zxid >= before->logged_zxid)
+	    now.current_epoch == before->current_epoch &&
+	    store_position_find(&reader->dir, &now) >= reader->logged_zxid)
 		return 0;
 	return error_set(ret_error, -EAGAIN,
 			 "%s keeps changing because its server is synchronizing: try again",
@@ -161,11 +164,15 @@ static int open_databases(struct store_reader *reader, struct error *ret_error)
 {
 	int error = store_state_read(&reader->dir, &reader->state, ret_error);
 
+	if (!error && reader->state.standing == ZAB_DAMAGED && !reader->may_be_given_up)
+		error = store_quarantine_refuse(reader->dir.data, ret_error);
 	if (!error)
 		error = store_tree_open_read_only(&reader->tree, &reader->dir,
 						  reader->state.generation, ret_error);
 	if (error || reader->skips_log)
 		return error;
+	/* The position is read before the log, which a running server only extends. */
+	reader->logged_zxid = store_position_find(&reader->dir, &reader->state);
 	error = open_logs(reader, ret_error);
 	if (!error)
 		error = check_log_reaches_tree(reader, ret_error);
@@ -192,6 +199,7 @@ int store_reader_open(struct store_reader *reader, const struct store_files *fil
 			.log_fd = -1},
 		.is_locked = files->is_locked,
 		.skips_log = files->skips_log,
+		.may_be_given_up = files->may_be_given_up,
 	};
 	state = store_dir_state(&reader->dir);
 	error = disk_exists(state) ? 0 : -errno;
@@ -288,12 +296,12 @@ int store_reader_read_log(struct store_reader *reader, store_row_fn *on_row, sto
 	for (size_t i = 0; !error && i < reader->log_count; i++)
 		error = store_segment_read(&reader->logs[i], visit_row, visit_txn, &walk,
 					   ret_error);
-	if (error || walk.last_zxid >= reader->state.logged_zxid)
+	if (error || walk.last_zxid >= reader->logged_zxid)
 		return error;
-	return error_set(
-		ret_error, -EBADMSG,
-		"%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64 " had been logged",
-		reader->dir.log, (uint64_t)walk.last_zxid, (uint64_t)reader->state.logged_zxid);
+	return error_set(ret_error, -EBADMSG,
+			 "%s: the log ends at zxid 0x%" PRIx64 ", but 0x%" PRIx64
+			 " had been logged",
+			 reader->dir.log, (uint64_t)walk.last_zxid, (uint64_t)reader->logged_zxid);
 }
 
 /* ---- everything ---- */
@@ -331,6 +339,7 @@ int store_reader_load(struct store_reader *reader, const struct store_loader *lo
 static int check_state(const struct store_reader *reader, struct error *ret_error)
 {
 	char *path = store_dir_state(&reader->dir);
+	struct store_state_row known = reader->state;
 	struct store_db db = {0};
 	int error = check_wal(reader, path, ret_error);
 
@@ -338,6 +347,8 @@ static int check_state(const struct store_reader *reader, struct error *ret_erro
 		error = store_db_open_read_only(&db, path, ret_error);
 	if (!error)
 		error = store_db_check(&db, ret_error);
+	if (!error)
+		error = store_position_apply(&reader->dir, &known, ret_error);
 	store_db_close(&db);
 	free(path);
 	return error;
@@ -359,29 +370,16 @@ static bool is_log_gone(const struct store_reader *reader)
 	return count == 0;
 }
 
-static int skip_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
-		    struct error *ret_error)
-{
-	return 0;
-}
-
 int store_reader_check_like_start(struct store_reader *reader, size_t history_size_max,
 				  struct error *ret_error)
 {
-	const struct store_recover_handler handler = {.txn = skip_txn,
-						      .history = skip_txn,
-						      .history_size_max = history_size_max,
-						      .is_read_only = true};
 	const struct store_state_row *state = &reader->state;
-	struct store_recovered recovered = {0};
 	int error = check_state(reader, ret_error);
 
 	/* In these cases, a start changes the log before it reads it. */
 	if (error || reader->skips_log || state->segment_zxid == 0 ||
 	    state->truncate_zxid != STORE_TRUNCATE_NONE || is_log_gone(reader))
 		return error;
-	error = store_recover_log(&reader->dir, state, reader->tree.head.zxid, &handler, &recovered,
-				  ret_error);
-	free(recovered.segments);
-	return error;
+	return store_recover_check(&reader->dir, state, reader->tree.head.zxid, history_size_max,
+				   ret_error);
 }

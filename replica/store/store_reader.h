@@ -17,17 +17,20 @@
  * reader was opened, whether it is known to be committed or not.
  */
 struct store_files {
-	const char *data; /* the zkfs-1 folder with state.db and the tree */
-	const char *log;  /* the zkfs-1 folder with the log; it may be the same */
-	bool is_locked;   /* the caller holds the lock, so no server is writing */
-	bool skips_log;   /* the operator has given the log up: the view is the tree alone */
+	const char *data;     /* the zkfs-1 folder with state.db and the tree */
+	const char *log;      /* the zkfs-1 folder with the log; it may be the same */
+	bool is_locked;       /* the caller holds the lock, so no server is writing */
+	bool skips_log;       /* the operator has given the log up: the view is the tree alone */
+	bool may_be_given_up; /* the empty store of a ZAB_DAMAGED member is no error */
 };
 
 struct store_reader {
 	struct store_dir dir; /* not locked: only its names are used */
 	bool is_locked;
 	bool skips_log;
+	bool may_be_given_up;
 	struct store_state_row state;
+	zxid_t logged_zxid; /* The log must reach at least this far. */
 	struct store_tree_db tree;
 	bool has_bad_log;      /* an error was the log's; the tree could be opened */
 	struct store_db *logs; /* oldest first */

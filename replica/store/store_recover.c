@@ -10,8 +10,8 @@
  * The search begins with the newest segment and ends at the first that begins
  * at or below the tree; older ones are not needed and not looked at. What can't
  * be told by this chain, lost rows at the very end, is told by the WAL
- * (store_wal.h), by the structure of the pages, and by state.db, which knows
- * the newest segment and a zxid that had been logged.
+ * (store_wal.h), by the structure of the pages, by state.db, which knows
+ * the newest segment, and by the recorded position (store_position.h).
  */
 #include "replica/store/store_recover.h"
 
@@ -20,6 +20,7 @@
 #include <stdlib.h>
 
 #include "replica/sqlite/store_wal.h"
+#include "replica/store/store_position.h"
 #include "replica/store/store_segment.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -28,6 +29,7 @@ struct open_segment {
 	struct store_db db;
 	struct store_segment_span span;
 	bool has_rows;
+	bool is_torn;
 };
 
 struct log_recovery {
@@ -59,7 +61,7 @@ static int open_segment(struct log_recovery *recovery, size_t index)
 	char *path = store_dir_log(recovery->dir, recovery->state->generation, first_zxid);
 	int error;
 
-	error = store_wal_check(path, ret_error);
+	error = store_wal_check_end(path, &segment->is_torn, ret_error);
 	if (!error)
 		error = recovery->handler->is_read_only
 				? store_db_open_read_only(&segment->db, path, ret_error)
@@ -258,6 +260,13 @@ static int end_chain(const struct log_recovery *recovery)
 	return 0;
 }
 
+/* After a start or a clean stop, state.db says where the log ends. */
+static bool is_torn(const struct log_recovery *recovery)
+{
+	return !recovery->state->log_ends && recovery->count > 0 &&
+	       (recovery->newest_is_empty || recovery->segments[recovery->count - 1].is_torn);
+}
+
 static void report(const struct log_recovery *recovery, struct store_recovered *ret_recovered)
 {
 	size_t count = recovery->count - (recovery->newest_is_empty ? 1 : 0);
@@ -273,6 +282,7 @@ static void report(const struct log_recovery *recovery, struct store_recovered *
 		.committed_zxid = recovery->committed_zxid,
 		.segments = marks,
 		.segment_count = count,
+		.is_torn = is_torn(recovery),
 		.empty_segment =
 			recovery->newest_is_empty ? recovery->first_zxids[recovery->count - 1] : 0,
 	};
@@ -282,17 +292,20 @@ int store_recover_log(const struct store_dir *dir, const struct store_state_row 
 		      zxid_t tree_zxid, const struct store_recover_handler *handler,
 		      struct store_recovered *ret_recovered, struct error *ret_error)
 {
+	struct store_state_row known = *state;
 	struct log_recovery recovery = {
 		.dir = dir,
-		.state = state,
+		.state = &known,
 		.tree_zxid = tree_zxid,
 		.handler = handler,
 		.ret_error = ret_error,
 	};
 	int error;
 
-	error = store_dir_list_logs(dir, state->generation, &recovery.first_zxids, &recovery.count,
-				    ret_error);
+	error = store_position_apply(dir, &known, ret_error);
+	if (!error)
+		error = store_dir_list_logs(dir, state->generation, &recovery.first_zxids,
+					    &recovery.count, ret_error);
 	if (error)
 		return error;
 	recovery.segments = mem_zalloc((recovery.count + 1) * sizeof(*recovery.segments));
@@ -315,6 +328,28 @@ int store_recover_log(const struct store_dir *dir, const struct store_state_row 
 			store_db_close(&recovery.segments[i].db);
 	free(recovery.segments);
 	free(recovery.first_zxids);
+	return error;
+}
+
+static int skip_txn(zxid_t zxid, struct bytes txn, bool committed, void *data,
+		    struct error *ret_error)
+{
+	return 0;
+}
+
+int store_recover_check(const struct store_dir *dir, const struct store_state_row *state,
+			zxid_t tree_zxid, size_t history_size_max, struct error *ret_error)
+{
+	const struct store_recover_handler handler = {
+		.txn = skip_txn,
+		.history = skip_txn,
+		.history_size_max = history_size_max,
+		.is_read_only = true,
+	};
+	struct store_recovered recovered = {0};
+	int error = store_recover_log(dir, state, tree_zxid, &handler, &recovered, ret_error);
+
+	free(recovered.segments);
 	return error;
 }
 

@@ -21,6 +21,7 @@ struct store_recovered {
 	struct store_segment_mark *segments; /* with rows; ascending; the caller frees them */
 	size_t segment_count;
 	zxid_t empty_segment; /* the newest one, begun and never committed to; 0 for none */
+	bool is_torn;         /* A commit was begun after logged_zxid, and is incomplete. */
 };
 
 typedef int store_recover_fn(zxid_t zxid, struct bytes txn, bool committed, void *data,
@@ -43,5 +44,8 @@ struct store_recover_handler {
 int store_recover_log(const struct store_dir *dir, const struct store_state_row *state,
 		      zxid_t tree_zxid, const struct store_recover_handler *handler,
 		      struct store_recovered *ret_recovered, struct error *ret_error);
+/* Make only the checks of that call, without write access. */
+int store_recover_check(const struct store_dir *dir, const struct store_state_row *state,
+			zxid_t tree_zxid, size_t history_size_max, struct error *ret_error);
 
 #endif

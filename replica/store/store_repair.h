@@ -48,4 +48,7 @@ void store_repair_finish(struct store *store, zxid_t zxid, uint64_t digest,
 /* This does nothing unless the repair is COPYING. */
 void store_repair_abort(struct store *store);
 
+/* A disk that needs more repairs than this in a day does not keep what is written to it. */
+enum { STORE_REPAIRS_MAX = 3 };
+
 #endif

@@ -5,9 +5,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
+#include "replica/store/data_dir.h"
 #include "replica/store/store_work.h"
 #include "src/base/log.h"
+#include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/base/thread.h"
 
@@ -68,6 +71,35 @@ struct store_scrub_report store_scrub_report(struct store *store)
 	report = store->scrub.report;
 	store_unlock(store);
 	return report;
+}
+
+/* ---- a finding for the next process ---- */
+
+/* A load does not check the b-trees, so without this file every start would end the same way. */
+static char *finding_path(const struct store *store)
+{
+	return mem_printf("%s/needs-repair", store->dir.data);
+}
+
+void store_scrub_leave_finding(struct store *store, const struct error *why)
+{
+	char *path = finding_path(store);
+
+	(void)data_dir_write_file(path, why->text); /* The store is failing anyway. */
+	free(path);
+}
+
+static void take_finding(struct store *store)
+{
+	char *path = finding_path(store);
+	struct error why;
+
+	if (unlink(path) == 0) {
+		(void)error_set(&why, -EBADMSG,
+				"a write to the tree has met damage before this start");
+		report_damage(store, store->scrub.revision, &why);
+	}
+	free(path);
 }
 
 /* ---- waiting ---- */
@@ -272,6 +304,7 @@ void store_scrub_start(struct store *store, msec_t interval_ms)
 {
 	ASSERT(store->is_loaded && !store->scrub.has_thread);
 	store->scrub.interval_ms = interval_ms;
+	take_finding(store);
 	store->scrub.has_thread = thread_start(&store->scrub.thread, run, store) == 0;
 	if (!store->scrub.has_thread)
 		log_warn("store", "the data check is off, because its thread could not be started");

@@ -75,5 +75,7 @@ void store_scrub_pause(struct store *store);
 
 /* Return 0, -EBADMSG for confirmed damage, -ECANCELED, or the error that prevented the pass. */
 int store_scrub_pass(struct store *store, struct error *ret_error);
+/* A write has met damage, and the process will end. The next one repairs the tree at once. */
+void store_scrub_leave_finding(struct store *store, const struct error *why);
 
 #endif

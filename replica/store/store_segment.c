@@ -42,7 +42,7 @@ enum {
 	WAL_FRAMES_MIN = 16,
 };
 
-static uint32_t checksum_of(const struct store_log_row *row, struct bytes txns)
+uint32_t store_segment_checksum(const struct store_log_row *row, struct bytes txns)
 {
 	uint32_t crc = 0;
 
@@ -214,7 +214,7 @@ int store_segment_write(struct store_segment *segment, const struct store_batch 
 	(void)sqlite3_bind_int64(segment->insert, 2, row.last_zxid);
 	(void)sqlite3_bind_int64(segment->insert, 3, row.committed_zxid);
 	(void)sqlite3_bind_int64(segment->insert, 4, row.previous_zxid);
-	(void)sqlite3_bind_int64(segment->insert, 5, checksum_of(&row, txns));
+	(void)sqlite3_bind_int64(segment->insert, 5, store_segment_checksum(&row, txns));
 	store_bind_bytes(segment->insert, 6, txns);
 	error = store_db_step(&segment->db, segment->insert, ret_error);
 	if (error)
@@ -303,8 +303,7 @@ static int row_damaged(const struct store_db *db, const struct store_log_row *ro
 				(uint64_t)row->first_zxid, what);
 }
 
-/* The transaction at *at, which moves behind it; false at anything that can't be one. */
-static bool next_txn(struct bytes txns, size_t *at, zxid_t *ret_zxid, struct bytes *ret_txn)
+bool store_segment_next_txn(struct bytes txns, size_t *at, zxid_t *ret_zxid, struct bytes *ret_txn)
 {
 	const uint8_t *begin = (const uint8_t *)txns.data + *at;
 	size_t left = bytes_size(txns) - *at;
@@ -332,7 +331,7 @@ static int read_txns(struct store_db *db, const struct store_log_row *row, struc
 		zxid_t zxid;
 		bool is_first = at == 0;
 
-		if (!next_txn(txns, &at, &zxid, &txn) || zxid <= last ||
+		if (!store_segment_next_txn(txns, &at, &zxid, &txn) || zxid <= last ||
 		    (is_first && zxid != row->first_zxid))
 			return row_damaged(db, row, "a transaction in it", ret_error);
 		last = zxid;
@@ -360,7 +359,7 @@ static int read_row(struct store_db *db, sqlite3_stmt *statement, store_row_fn *
 	struct bytes txns = store_column_bytes(statement, 5);
 	int error;
 
-	if (sqlite3_column_int64(statement, 4) != checksum_of(&row, txns))
+	if (sqlite3_column_int64(statement, 4) != store_segment_checksum(&row, txns))
 		return row_damaged(db, &row, "its checksum is wrong", ret_error);
 	error = on_row(&row, data, ret_error);
 	return error ? error : read_txns(db, &row, txns, on_txn, data, ret_error);
@@ -407,7 +406,7 @@ static bool cut_row(struct store_log_row *row, struct bytes *txns, zxid_t zxid)
 	size_t at = 0;
 
 	while (last < zxid && at < bytes_size(*txns))
-		if (!next_txn(*txns, &at, &last, &txn))
+		if (!store_segment_next_txn(*txns, &at, &last, &txn))
 			return false;
 	if (last != zxid)
 		return false;
@@ -433,7 +432,7 @@ static int rewrite_row(struct store_db *db, const struct store_log_row *row, str
 	/* Binding a number to a parameter that is there can't fail. */
 	(void)sqlite3_bind_int64(statement, 1, row->last_zxid);
 	(void)sqlite3_bind_int64(statement, 2, row->committed_zxid);
-	(void)sqlite3_bind_int64(statement, 3, checksum_of(row, txns));
+	(void)sqlite3_bind_int64(statement, 3, store_segment_checksum(row, txns));
 	store_bind_bytes(statement, 4, txns);
 	(void)sqlite3_bind_int64(statement, 5, row->first_zxid);
 	error = store_db_step(db, statement, ret_error);
@@ -448,7 +447,7 @@ static int cut_last_row(struct store_db *db, sqlite3_stmt *statement, zxid_t zxi
 	struct store_log_row row = read_columns(statement);
 	struct bytes txns = store_column_bytes(statement, 5);
 
-	if (sqlite3_column_int64(statement, 4) != checksum_of(&row, txns))
+	if (sqlite3_column_int64(statement, 4) != store_segment_checksum(&row, txns))
 		return row_damaged(db, &row, "its checksum is wrong", ret_error);
 	if (row.last_zxid == zxid)
 		return 0;

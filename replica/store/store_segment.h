@@ -95,6 +95,11 @@ int store_segment_cut(const struct store_dir *dir, const char *path, zxid_t zxid
 
 /* ---- reading ---- */
 
+/* Return what the column checksum must hold. */
+uint32_t store_segment_checksum(const struct store_log_row *row, struct bytes txns);
+/* Take the transaction at *at in the column txns, and advance *at. False: there is none. */
+bool store_segment_next_txn(struct bytes txns, size_t *at, zxid_t *ret_zxid, struct bytes *ret_txn);
+
 /* First and last of a segment's rows; false if it has none. */
 struct store_segment_span {
 	zxid_t first_zxid;

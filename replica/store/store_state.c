@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/sqlite/store_carve.h"
 #include "replica/sqlite/store_resync.h"
 #include "replica/sqlite/store_wal.h"
 #include "src/base/assert.h"
@@ -162,10 +163,15 @@ int store_state_commit(struct store_state_db *state, const struct store_state_ro
 	return error;
 }
 
-/* If a reader holds the checkpoint up, it can wait. */
+/*
+ * The WAL is emptied, because damage to its later frames would bring an earlier row back. If a
+ * reader prevents that, it can wait.
+ */
 int store_state_checkpoint(struct store_state_db *state, struct error *ret_error)
 {
-	return store_db_checkpoint(&state->db, SQLITE_CHECKPOINT_PASSIVE, ret_error);
+	bool is_empty;
+
+	return store_db_try_to_empty_wal(&state->db, &is_empty, ret_error);
 }
 
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
@@ -217,7 +223,7 @@ static int check_values(const struct store_db *db, const int64_t values[NUMBER_C
 	if (values[CHECKSUM] != checksum_of(values, CHECKSUM) ||
 	    values[ADDED_CHECKSUM_AT] != added_checksum_of(values, marks))
 		return store_db_damaged(db, ret_error, "the row's checksum is wrong");
-	if (values[STANDING_AT] < STORE_STANDING_UNKNOWN || values[STANDING_AT] > ZAB_COPY)
+	if (values[STANDING_AT] < STORE_STANDING_UNKNOWN || values[STANDING_AT] > ZAB_DAMAGED)
 		return error_set(ret_error, -ENOTSUP,
 				 "%s has the standing %" PRId64 ", which this zkfsd doesn't "
 				 "know: it was written by a newer one",
@@ -410,6 +416,49 @@ int store_state_read(const struct store_dir *dir, struct store_state_row *ret_ro
 	if (!error)
 		error = store_state_read_from(&db, ret_row, ret_error);
 	store_db_close(&db);
+	free(path);
+	return error;
+}
+
+struct search {
+	struct store_state_row *row;
+	bool is_found;
+};
+
+/* The table has the ID before the numbers, and the marks before the last one. */
+static void take_carved_row(const struct store_carved_row *carved, void *data)
+{
+	const struct bytes stored = carved->values[NUMBER_COUNT].bytes;
+	struct store_marks marks = {0};
+	struct search *search = data;
+	int64_t values[NUMBER_COUNT];
+
+	for (size_t i = 0; i < NUMBER_COUNT; i++)
+		values[i] = carved->values[i < ADDED_CHECKSUM_AT ? i + 1 : i + 2].number;
+	if (values[CHECKSUM] != checksum_of(values, CHECKSUM))
+		return;
+	if (stored.size > 0 && stored.size <= STORE_MARKS_SIZE_MAX) {
+		marks.size = bytes_size(stored);
+		memcpy(marks.bytes, stored.data, marks.size);
+	}
+	if (values[ADDED_CHECKSUM_AT] != added_checksum_of(values, &marks))
+		values[ADDED_TO_AT] = -1;
+	set_row(search->row, values, &marks);
+	search->is_found = true;
+}
+
+int store_state_salvage(const struct store_dir *dir, struct store_state_row *row,
+			bool *ret_is_found, struct error *ret_error)
+{
+	char *path = store_dir_state(dir);
+	struct search search = {.row = row};
+	struct store_carving carving;
+	int error = store_carve_read(&carving, path, PAGE_SIZE, ret_error);
+
+	if (!error)
+		store_carve_rows(&carving, carving.committed_count, take_carved_row, &search);
+	*ret_is_found = search.is_found;
+	store_carve_release(&carving);
 	free(path);
 	return error;
 }

@@ -57,6 +57,9 @@ int store_state_read(const struct store_dir *dir, struct store_state_row *ret_ro
 /* The same through an open connection. */
 int store_state_read_from(struct store_db *db, struct store_state_row *ret_row,
 			  struct error *ret_error);
+/* The same for a damaged file (sqlite/store_carve.h). If no row is intact, *row stays. */
+int store_state_salvage(const struct store_dir *dir, struct store_state_row *row,
+			bool *ret_is_found, struct error *ret_error);
 /* Takes one that is all zeros. */
 void store_state_close(struct store_state_db *state);
 

@@ -73,8 +73,11 @@ int store_truncate_finish(const struct store_dir *dir, struct store_state_db *st
 
 	if (row.truncate_zxid == STORE_TRUNCATE_NONE)
 		return drop_unseen(dir, &row, ret_error);
-	error = store_dir_remove_logs(dir, row.generation, row.truncate_zxid + 1, INT64_MAX,
-				      ret_error);
+	/* The removal of the segments syncs the directory. */
+	error = store_position_remove(dir, ret_error);
+	if (!error)
+		error = store_dir_remove_logs(dir, row.generation, row.truncate_zxid + 1, INT64_MAX,
+					      ret_error);
 	if (!error && row.segment_zxid != 0)
 		error = cut_segment(dir, &row, ret_error);
 	row.truncate_zxid = STORE_TRUNCATE_NONE;
@@ -113,8 +116,7 @@ int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error
 	store_end_segment(store);
 	row.truncate_zxid = zxid;
 	row.segment_zxid = forget_segments(store, zxid);
-	if (row.logged_zxid > zxid)
-		row.logged_zxid = zxid;
+	row.logged_zxid = zxid;
 	if (row.segment_zxid == 0)
 		row.base_zxid = zxid;
 	error = store_state_write(&store->state_db, &row, ret_error);

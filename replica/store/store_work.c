@@ -107,6 +107,7 @@ void store_end_segment(struct store *store)
 {
 	store_scrub_note_held(store, STORE_HELD_SEGMENT, NULL);
 	store_segment_close(&store->segment);
+	store_position_close(&store->position);
 }
 
 /* The segment's name is durable before state.db names it, and state.db before the first row. */
@@ -128,6 +129,7 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 	state.segment_zxid = batch->first_zxid;
 	state.logged_zxid = batch->previous_zxid;
 	state.log_ends = 0;
+	store->has_doubtful_end = false;
 	/* Each process begins its own segment, so this comes before its first commit. */
 	if (store->is_standalone)
 		state.standing = ZAB_ALONE;
@@ -183,6 +185,14 @@ static void ask_for_next(struct store *store)
 	store_unlock(store);
 }
 
+/* A staged log does not count yet. */
+static void record_position(struct store *store, zxid_t logged_zxid)
+{
+	if (store->parked.generation == 0)
+		store_position_write(&store->position, &store->dir, &store->state_db.row,
+				     logged_zxid);
+}
+
 static int write_batch(struct store *store, const struct store_batch *batch,
 		       struct error *ret_error)
 {
@@ -200,6 +210,8 @@ static int write_batch(struct store *store, const struct store_batch *batch,
 		error = begin_segment(store, made, batch, ret_error);
 	if (!error)
 		error = store_segment_write(&store->segment, batch, ret_error);
+	if (!error)
+		record_position(store, batch->last_zxid);
 	if (made && !error)
 		list_segment(store, batch);
 	if (!error)
@@ -211,12 +223,16 @@ static int write_batch(struct store *store, const struct store_batch *batch,
 static int write_epochs(struct store *store, const struct store_job *job, struct error *ret_error)
 {
 	struct store_state_row state = store->state_db.row;
+	int error;
 
 	state.accepted_epoch = job->accepted_epoch;
 	state.current_epoch = job->current_epoch;
 	state.standing = job->standing;
 	state.marks = job->marks;
-	return store_state_commit(&store->state_db, &state, ret_error);
+	error = store_state_commit(&store->state_db, &state, ret_error);
+	if (!error)
+		record_position(store, store->durable_zxid);
+	return error;
 }
 
 /* With the mutex held: more transactions are expected, and nothing stands behind these. */
@@ -386,6 +402,8 @@ static int write_tree(struct store *store, struct store_writeout *writeout, stru
 	began_us = usec_monotonic();
 	store->tree.db.is_hurried = &store->is_hurried;
 	error = store_tree_write(&store->tree, writeout, ret_error);
+	if (error == -EBADMSG)
+		store_scrub_leave_finding(store, ret_error);
 	if (error == -EAGAIN && atomic_load(&store->is_hurried)) {
 		store_lock(store);
 		store->leaves_tree = true;

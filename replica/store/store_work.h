@@ -11,6 +11,7 @@
 #include "replica/store/store_chore.h"
 #include "replica/store/store_dir.h"
 #include "replica/store/store_lag.h"
+#include "replica/store/store_position.h"
 #include "replica/store/store_recover.h"
 #include "replica/store/store_repair.h"
 #include "replica/store/store_scrub_impl.h"
@@ -157,6 +158,8 @@ struct store {
 	/* the log worker's; the loop thread's before the start and after the end */
 	struct store_state_db state_db;
 	struct store_segment segment;
+	struct store_position position;
+	bool has_doubtful_end;
 	bool is_makeshift;                   /* the segment was made in a hurry, without a WAL */
 	bool has_asked;                      /* for the next */
 	struct store_state_row staged_state; /* what state.db will say of the staged generation */

@@ -63,6 +63,8 @@ msec_t candidacy_next_tick_ms(const struct election *election)
 	const struct candidacy *candidacy = &election->candidacy;
 	msec_t next_ms = candidacy->give_up_at_ms;
 
+	if (candidacy->abstain_until_ms != 0)
+		return candidacy->abstain_until_ms;
 	if (candidacy->is_withdrawn && candidacy->has_audience)
 		next_ms = candidacy->pause_until_ms;
 	return candidacy->orphaned_at_ms < next_ms ? candidacy->orphaned_at_ms : next_ms;
@@ -157,7 +159,10 @@ void candidacy_begin(struct election *election)
 	stop_timers(candidacy);
 	candidacy->join_at_ms = INT64_MAX;
 	candidacy->has_audience = false;
-	candidacy->is_withdrawn = candidacy->pause_until_ms != 0 && may_withdraw(election);
+	if (!may_withdraw(election))
+		candidacy->abstain_until_ms = 0;
+	candidacy->is_withdrawn = candidacy->abstain_until_ms != 0 ||
+				  (candidacy->pause_until_ms != 0 && may_withdraw(election));
 }
 
 void candidacy_succeed(struct candidacy *candidacy, int64_t leader)
@@ -166,6 +171,7 @@ void candidacy_succeed(struct candidacy *candidacy, int64_t leader)
 	candidacy->is_withdrawn = false;
 	candidacy->is_still_followed = false;
 	candidacy->failures = 0;
+	candidacy->abstain_until_ms = 0;
 	candidacy->pause_until_ms = 0;
 }
 
@@ -180,6 +186,12 @@ void candidacy_fail(struct election *election, msec_t now_ms)
 void candidacy_defer(struct election *election, msec_t now_ms, int turns)
 {
 	election->candidacy.pause_until_ms = now_ms + turns * pause_ms(election);
+}
+
+void candidacy_abstain(struct election *election, msec_t now_ms)
+{
+	election->candidacy.abstain_until_ms = now_ms + CANDIDACY_ABSTAIN_MS;
+	election->candidacy.awaits_all = true;
 }
 
 /* A voter that was last heard long ago, and has not answered this server's vote, may be gone. */
@@ -226,6 +238,37 @@ static void note_audience(struct election *election)
 	candidacy->is_still_followed = false;
 }
 
+/* Return whether the awaited voters take part, and none has a newer history than that vote. */
+static bool is_newest(const struct election *election, const struct zab_vote *vote)
+{
+	for (size_t i = 0; i < election->peer_count; i++) {
+		const struct election_peer *peer = &election->peers[i];
+		const struct zab_vote its = {peer->sid, peer->disk.logged,
+					     peer->disk.current_epoch};
+		bool is_there = peer->disk.is_known && is_looking(peer);
+
+		if (is_there ? peer->disk.standing == ZAB_MEMBER && has_older_history(vote, &its)
+			     : election->candidacy.awaits_all)
+			return false;
+	}
+	return true;
+}
+
+static enum candidacy_step review_abstention(struct election *election)
+{
+	struct candidacy *candidacy = &election->candidacy;
+
+	if (candidacy->awaits_all && election->now_ms >= candidacy->abstain_until_ms) {
+		candidacy->awaits_all = false;
+		candidacy->abstain_until_ms = election->now_ms + CANDIDACY_ABSTAIN_MS;
+		return CANDIDACY_NEW_ROUND;
+	}
+	if (election->now_ms < candidacy->abstain_until_ms && !is_newest(election, &election->own))
+		return CANDIDACY_STAY;
+	candidacy->abstain_until_ms = 0;
+	return candidacy->pause_until_ms == 0 ? stand(candidacy) : CANDIDACY_NEW_ROUND;
+}
+
 enum candidacy_step candidacy_review(struct election *election)
 {
 	struct candidacy *candidacy = &election->candidacy;
@@ -238,6 +281,8 @@ enum candidacy_step candidacy_review(struct election *election)
 			 !election_has_leader_voted(election);
 
 	note_audience(election);
+	if (candidacy->abstain_until_ms != 0)
+		return review_abstention(election);
 	if (candidacy->is_withdrawn && candidacy->has_audience &&
 	    now_ms >= candidacy->pause_until_ms)
 		return stand(candidacy);
@@ -256,6 +301,8 @@ enum candidacy_step candidacy_review(struct election *election)
 
 bool candidacy_accepts(const struct election *election, const struct zab_vote *vote)
 {
+	if (election->candidacy.abstain_until_ms != 0 && !is_newest(election, vote))
+		return false;
 	return !election->candidacy.is_withdrawn ||
 	       (vote->leader != election->myid && !has_older_history(vote, &election->own));
 }

@@ -46,6 +46,8 @@
  */
 enum { CANDIDACY_PATIENCE_MS_MIN = 750, CANDIDACY_FIRST_PATIENCE_MS_MAX = 1500 };
 
+enum { CANDIDACY_ABSTAIN_MS = 5000 };
+
 struct election;
 struct election_peer;
 
@@ -57,11 +59,13 @@ struct candidacy {
 	int64_t last_leader;    /* It led then. -1: none, or this server has tried it again. */
 	msec_t patience_ms_max; /* by the configuration */
 	/* INT64_MAX while the timer does not run: */
-	msec_t give_up_at_ms;  /* this server proposes itself */
-	msec_t orphaned_at_ms; /* it proposes a server whose own vote has not come */
-	msec_t join_at_ms;     /* it has put off following a leader with an older history: */
-	int64_t put_off_round; /* the round that elected that leader */
-	msec_t pause_until_ms; /* 0: there is no pause */
+	msec_t give_up_at_ms;    /* this server proposes itself */
+	msec_t orphaned_at_ms;   /* it proposes a server whose own vote has not come */
+	msec_t join_at_ms;       /* it has put off following a leader with an older history: */
+	int64_t put_off_round;   /* the round that elected that leader */
+	msec_t pause_until_ms;   /* 0: there is no pause */
+	msec_t abstain_until_ms; /* 0: this server does not abstain */
+	bool awaits_all;         /* This is the first period of the abstention. */
 };
 
 enum candidacy_step {
@@ -80,6 +84,13 @@ void candidacy_succeed(struct candidacy *candidacy, int64_t leader);
 void candidacy_fail(struct election *election, msec_t now_ms);
 /* This server begins the next election withdrawn, for so many pauses. */
 void candidacy_defer(struct election *election, msec_t now_ms, int turns);
+/*
+ * A torn commit was usually never acknowledged, but damage looks the same. So for
+ * CANDIDACY_ABSTAIN_MS, this server votes only if all voters take part, and only for the newest
+ * history. For as long again, it votes for nobody who is older than a voter that it hears.
+ * It always follows a leader that the others elect.
+ */
+void candidacy_abstain(struct election *election, msec_t now_ms);
 
 /* Call after every event while the election is searching. */
 enum candidacy_step candidacy_review(struct election *election);

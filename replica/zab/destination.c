@@ -65,12 +65,11 @@ static const struct contact *current_contact(const struct zab *zab, int64_t sid)
 	return contacts_get(zab, peer && peer->is_heard ? sid : ZAB_NOBODY);
 }
 
-/* An ID without a transaction may come from a founding that failed, so it binds no server. */
 static uint64_t wanted_ensemble(const struct zab *zab)
 {
-	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
+	const struct identity_holder own = zab_own_holder(zab);
 
-	if (is_member && zab->logged > 0 && !MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
+	if (identity_is_binding(&own) && !MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
 		return zab->identity.id;
 	if (zab->follow.leader != zab->vote.leader)
 		return current_contact(zab, zab->vote.leader)->name.ensemble_id;

@@ -111,6 +111,11 @@ static bool has_grown(const struct election *election, int64_t epoch)
 	return true;
 }
 
+static bool is_damaged(const struct election *election, const struct election_disk *disk)
+{
+	return disk->standing == ZAB_DAMAGED && !MUTATES(election, ZAB_MUTATION_DAMAGED_FORM);
+}
+
 const char *formation_obstacle(const struct election *election, int64_t *ret_sid)
 {
 	const char *obstacle = NULL;
@@ -122,6 +127,8 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 		*ret_sid = peer->sid;
 		if (peer->is_stranger)
 			obstacle = "has another history";
+		else if (is_damaged(election, &peer->disk))
+			obstacle = "has damaged data";
 		else if (!peer->looking.is_present || !peer->is_looking_fresh)
 			obstacle = "can't be heard, or is not looking for a leader";
 	}
@@ -178,6 +185,8 @@ enum election_right formation_right(const struct election *election)
 {
 	int64_t sid;
 
+	if (is_damaged(election, &election->disk))
+		return ELECTION_NO_VOTE;
 	if (election->waits_for_data && !election->may_bootstrap &&
 	    election->disk.standing == ZAB_EMPTY && !has_restored_peer(election))
 		return ELECTION_NO_VOTE;

@@ -5,7 +5,7 @@
 
 /*
  * When servers without a vote (quorum/standing.h) may vote: all voters are there, each
- * heard in this election and LOOKING, and either
+ * heard in this election and LOOKING, none is ZAB_DAMAGED, and either
  *
  *  - none of them belongs to an ensemble: new servers, a standalone's data and
  *    servers that have none, copies of a backup; or

@@ -201,8 +201,8 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 	} else if (zab_is_alone(standing) && !has_last_of(zab, learner, &peer->disk) &&
 		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
 		refuse_alone(zab, learner);
-	} else if (standing == ZAB_COPY || !suspect_may_send_log(zab, learner) ||
-		   !leader_sync_by_log(zab, learner)) {
+	} else if (standing == ZAB_COPY || standing == ZAB_DAMAGED ||
+		   !suspect_may_send_log(zab, learner) || !leader_sync_by_log(zab, learner)) {
 		offer_snapshot(zab, learner);
 	}
 }

@@ -239,7 +239,8 @@ void learner_connected(struct zab *zab, zab_link_t link)
 /* A copy may be one of any history, so a part of it is never gone on from. */
 static bool needs_snapshot(const struct zab *zab)
 {
-	return zab->needs_snapshot || zab->standing == ZAB_COPY || zab_is_suspect(zab);
+	return zab->needs_snapshot || zab->standing == ZAB_COPY || zab->standing == ZAB_DAMAGED ||
+	       zab_is_suspect(zab);
 }
 
 /* What a leader decides our sync by; -1 is not counted in its quorum. */
@@ -281,10 +282,10 @@ static void stay_out(struct zab *zab, const char *why)
 /* A leader that knows no identity continues a member's history, so the member keeps its own. */
 static void note_leaderinfo(struct zab *zab, const struct zab_leader_info *info)
 {
-	bool is_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_FORMING;
+	const struct identity_holder own = zab_own_holder(zab);
 	struct identity told = info->identity;
 
-	zab->follow.identity = told.id == 0 && is_member && zab->logged > 0 ? zab->identity : told;
+	zab->follow.identity = told.id == 0 && identity_is_binding(&own) ? zab->identity : told;
 	zab->follow.joint = info->voter_sets;
 	if (zab->follow.leader != zab->vote.leader && zab->follow.joint.count == 0)
 		zab->follow.joint = zab->voter_sets;

@@ -52,6 +52,9 @@ enum zab_mutation {
 	ZAB_MUTATION_TRUNC_TO_APPLIED,     /* a TRUNC goes below the last common transaction */
 	ZAB_MUTATION_KEEP_OLD_TAIL,        /* a deposed leader keeps its uncommitted proposals */
 	ZAB_MUTATION_SKIP_OWN_PROMISE,     /* NEWLEADER before the leader's acceptedEpoch */
+	ZAB_MUTATION_DAMAGED_FORM,         /* damaged members form an ensemble, as copies do */
+	ZAB_MUTATION_DAMAGED_IS_MEMBER,    /* a damaged member votes with what it has left */
+	ZAB_MUTATION_TORN_VOTES_AT_ONCE,   /* a member that has dropped a commit does not wait */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -219,7 +219,7 @@ static bool begin_election(struct zab *zab)
 static void explain_withdrawal(struct zab *zab)
 {
 	if (!zab->election.candidacy.is_withdrawn || zab->has_said_withdrawn ||
-	    zab_has_diverged(zab))
+	    zab_has_diverged(zab) || zab->election.candidacy.abstain_until_ms != 0)
 		return;
 	zab->has_said_withdrawn = true;
 	zab_log(zab, LOG_LEVEL_INFO,

@@ -60,9 +60,10 @@ bool zab_has_readable_data(const struct zab *zab)
 		if (zab->strangers[i].is_restored)
 			return false;
 	for (size_t i = 0; zab->standing == ZAB_EMPTY && i < zab->election.peer_count; i++)
-		if (zab->election.peers[i].disk.logged > 0)
+		if (zab->election.peers[i].disk.logged > 0 ||
+		    zab->election.peers[i].disk.standing == ZAB_DAMAGED)
 			return false;
-	return !zab_is_suspect(zab);
+	return !zab_is_suspect(zab) && zab->standing != ZAB_DAMAGED;
 }
 
 /* ---- identities ---- */
@@ -152,10 +153,11 @@ void zab_take_over_marks(struct zab *zab, int64_t leader)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, leader);
 	bool is_claimed = peer && peer->disk.is_claimed;
+	bool was_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_DAMAGED;
 	struct marks marks = {0};
 
 	/* What a SNAP replaces was a member's, and so of this history; or it was not. */
-	if (!zab->is_staging || (zab->standing == ZAB_MEMBER && !is_claimed))
+	if (!zab->is_staging || (was_member && !is_claimed))
 		marks = zab->marks;
 	for (size_t i = 0; is_claimed && i < peer->disk.marks.count; i++) {
 		const struct mark *mark = &peer->disk.marks.marks[i];

@@ -78,9 +78,10 @@ static bool do_all_wait(const struct zab *zab, struct learner **ret_sound)
 	struct learner *sound = NULL;
 
 	for (size_t i = 0; i < zab->election.peer_count; i++) {
-		struct learner *voter = leader_find_server(zab, zab->election.peers[i].sid);
+		const struct election_peer *peer = &zab->election.peers[i];
+		struct learner *voter = leader_find_server(zab, peer->sid);
 
-		if (!voter || !voter->awaits_snapshot)
+		if (!voter || !voter->awaits_snapshot || peer->disk.standing == ZAB_DAMAGED)
 			return false;
 		if (voter->last_zxid > (sound ? sound->last_zxid : 0))
 			sound = voter;

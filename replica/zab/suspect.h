@@ -24,7 +24,8 @@
  *    If all voters are there, no better log exists, so the transactions may span epochs.
  *  - All voters are there, and each is a suspect, a copy or empty. No better tree exists, so the
  *    leader stops being a suspect.
- *  - Otherwise it waits for more voters, or for the operator.
+ *  - Otherwise it waits for more voters, or for the operator. So it does beside a damaged voter,
+ *    whose files may hold a better tree.
  */
 struct zab;
 struct learner;

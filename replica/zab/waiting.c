@@ -20,6 +20,7 @@ enum presence {
 	PRESENCE_VOTES,   /* it has the ensemble's data */
 	PRESENCE_EMPTY,   /* it has no data and no vote */
 	PRESENCE_NO_VOTE, /* it has a copy, or data that no ensemble has */
+	PRESENCE_DAMAGED,
 	PRESENCE_STRANGER,
 	PRESENCE_SILENT,
 	PRESENCE_COUNT,
@@ -35,6 +36,8 @@ static enum presence presence_of(const struct election_disk *disk)
 {
 	if (disk->standing == ZAB_MEMBER)
 		return PRESENCE_VOTES;
+	if (disk->standing == ZAB_DAMAGED)
+		return PRESENCE_DAMAGED;
 	return disk->standing == ZAB_EMPTY ? PRESENCE_EMPTY : PRESENCE_NO_VOTE;
 }
 
@@ -98,6 +101,7 @@ static void list(struct buf *text, const char *title, const struct zab_voters *v
 
 static void list_those_without_vote(struct buf *text, const struct census *census)
 {
+	list(text, "Damaged", &census->by_presence[PRESENCE_DAMAGED]);
 	list(text, "Empty, without a vote", &census->by_presence[PRESENCE_EMPTY]);
 	list(text, "With data but without a vote", &census->by_presence[PRESENCE_NO_VOTE]);
 	list(text, "With another history", &census->by_presence[PRESENCE_STRANGER]);
@@ -208,6 +212,18 @@ static void explain_other_voters(const struct zab *zab, const struct census *cen
 	}
 }
 
+static void explain_damage(const struct zab *zab, const struct census *census, struct buf *text)
+{
+	if (census->by_presence[PRESENCE_DAMAGED].count == 0 ||
+	    zab_is_quorum(zab, &census->by_presence[PRESENCE_VOTES]))
+		return;
+	buf_append_text(text, "too few voters have undamaged data to elect a leader.");
+	list_those_without_vote(text, census);
+	buf_append_text(text, " Start all voters. If that is not enough, run zkfsd --salvage on "
+			      "the damaged ones and --backup on the others, and restore the best "
+			      "copy on all. Read \"Damaged data\" in " MANUAL);
+}
+
 static void explain_data_without_vote(const struct zab *zab, const struct census *census,
 				      struct buf *text)
 {
@@ -216,7 +232,7 @@ static void explain_data_without_vote(const struct zab *zab, const struct census
 	int64_t sid;
 
 	if (zab->standing == ZAB_MEMBER || zab->standing == ZAB_EMPTY ||
-	    zab->election.right != ELECTION_NO_VOTE)
+	    zab->standing == ZAB_DAMAGED || zab->election.right != ELECTION_NO_VOTE)
 		return;
 	obstacle = formation_obstacle(&zab->election, &sid);
 	if (!obstacle)
@@ -293,8 +309,10 @@ static void explain_empty(const struct zab *zab, const struct census *census, st
 static void find_reason(const struct zab *zab, struct buf *text)
 {
 	static void (*const reasons[])(const struct zab *, const struct census *, struct buf *) = {
-		explain_changed_lines, explain_other_voters,    explain_data_without_vote,
-		explain_initialize,    explain_too_few_members, explain_empty,
+		explain_changed_lines, explain_other_voters,
+		explain_damage,        explain_data_without_vote,
+		explain_initialize,    explain_too_few_members,
+		explain_empty,
 	};
 	struct census census;
 

@@ -268,6 +268,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	zab->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
 	zab->appointed = ZAB_NOBODY;
 	zab->standing = durable->standing;
+	zab->has_torn_log = durable->has_torn_log;
 	zab->accepted_epoch = durable->accepted_epoch;
 	zab->current_epoch = durable->current_epoch;
 	zab->base = durable->base_zxid;
@@ -390,6 +391,8 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	zab->now_ms = now_ms;
 	zab->looking_since_ms = now_ms;
 	zab->destination.warn_at_ms = now_ms;
+	if (zab->has_torn_log)
+		candidacy_abstain(&zab->election, now_ms);
 	zab_take_role(zab, ZAB_LOOKING, 0, false);
 	if (MUTATES(zab, ZAB_MUTATION_APPLY_TAIL_AT_RESTART)) {
 		zab->known = zab->logged;

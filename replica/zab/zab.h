@@ -169,6 +169,8 @@ struct zab_durable {
 	uint64_t tree_digest;
 	/* A member begins as a suspect (zab/suspect.h). */
 	bool is_tree_wrong;
+	/* The store has dropped an incomplete commit at the end of the log (candidacy_abstain). */
+	bool has_torn_log;
 };
 
 struct zab;

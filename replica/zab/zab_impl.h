@@ -288,6 +288,7 @@ struct zab {
 	msec_t now_ms;
 
 	enum zab_standing standing; /* of what is durable */
+	bool has_torn_log;          /* as in zab_durable */
 	uint32_t accepted_epoch;
 	uint32_t current_epoch;
 	uint32_t accepted_max; /* the highest acceptedEpoch that was heard of, as leader */

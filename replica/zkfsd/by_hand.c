@@ -15,6 +15,7 @@
 #include "replica/data/export.h"
 #include "replica/data/restore.h"
 #include "replica/data/restore_source.h"
+#include "replica/data/salvage.h"
 #include "replica/data/takeover.h"
 #include "replica/data/verify.h"
 #include "replica/history/undo_log_life.h"
@@ -135,7 +136,7 @@ static int verify_source(const char *name)
 		tree_free(source.tree);
 		error = verify_rest_of_store(path, NULL, &why);
 	}
-	if (error)
+	if (store_advise(error, &why))
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 	free(path);
 	return error ? STATUS_REFUSED : 0;
@@ -213,6 +214,17 @@ int by_hand_backup(const char *dir, const struct zk_when *when, const char *conf
 {
 	return run(when ? backup_past : backup, (struct arguments){.dir = dir, .when = when},
 		   config_file);
+}
+
+static int salvage(const struct config *config, const struct arguments *arguments,
+		   struct error *ret_error)
+{
+	return salvage_run(config, arguments->dir, stdout, ret_error);
+}
+
+int by_hand_salvage(const char *dir, const char *config_file)
+{
+	return run(salvage, (struct arguments){.dir = dir}, config_file);
 }
 
 /* ---- import ---- */
@@ -333,7 +345,7 @@ static int restore(const struct config *config, const struct arguments *argument
 	else
 		say_aside(&report);
 	restore_report_release(&report);
-	return error;
+	return request.source ? error : store_advise(error, ret_error);
 }
 
 int by_hand_restore(const char *source, int64_t epoch_min, const char *config_file)
@@ -358,7 +370,7 @@ static int export(const struct config *config, const struct arguments *arguments
 	if (!error && is_own)
 		error = takeover_note_export(config, ret_error);
 	if (error)
-		return error;
+		return store_advise(error, ret_error);
 	folder = mem_printf("%s/version-2", dir);
 	say(folder, &summary);
 	free(folder);

@@ -10,6 +10,7 @@
  *
  *	zkfsd --backup DIR zoo.cfg	make DIR the dataDir of another server, with the same data
  *	zkfsd --backup DIR --at WHEN	the same with the data of a past moment (when is not NULL)
+ *	zkfsd --salvage DIR zoo.cfg	the same with what is intact in damaged files
  *	zkfsd --import DIR zoo.cfg	take over what Apache's server has in DIR/version-2
  *	zkfsd --export DIR zoo.cfg	write DIR/version-2, for Apache's server to start from
  *	zkfsd --verify zoo.cfg		read all of it, and tell whether it is whole
@@ -21,6 +22,7 @@
  * Each says what it did, or why it didn't, and returns the exit status: 0, or 2.
  */
 int by_hand_backup(const char *dir, const struct zk_when *when, const char *config_file);
+int by_hand_salvage(const char *dir, const char *config_file);
 int by_hand_import(const char *dir, const char *config_file);
 int by_hand_export(const char *dir, const char *config_file);
 int by_hand_downgrade(const char *name);

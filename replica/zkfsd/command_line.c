@@ -22,7 +22,7 @@ const char command_line_usage[] =
 	"       zkfsd --status | --check | --verify zoo.cfg\n"
 	"       zkfsd --get KEY zoo.cfg\n"
 	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
-	"       zkfsd --import DIR | --export DIR zoo.cfg\n"
+	"       zkfsd --import DIR | --export DIR | --salvage DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
 	"       zkfsd --verify SOURCE\n"
 	"       zkfsd --downgrade zoo.cfg | DIR\n"
@@ -52,6 +52,7 @@ const char command_line_usage[] =
 	"  --backup DIR         copy the data of a running or stopped server to DIR\n"
 	"  --at WHEN            with --backup: copy the tree as it was at a zxid (0x1a),\n"
 	"                       a time (2026-12-24T18:00:00Z) or an age (10m)\n"
+	"  --salvage DIR        copy what is intact in damaged data to DIR, as a backup\n"
 	"  --restore SOURCE     replace a stopped server's data with SOURCE: a backup,\n"
 	"                       a snapshot file or a version-2 directory\n"
 	"  --recover            continue from this stopped server's data after a quorum\n"
@@ -89,6 +90,7 @@ static const struct option known_options[] = {
 	{"export", required_argument, NULL, OPTION_EXPORT},
 	{"verify", no_argument, NULL, OPTION_VERIFY},
 	{"backup", required_argument, NULL, OPTION_BACKUP},
+	{"salvage", required_argument, NULL, OPTION_SALVAGE},
 	{"restore", required_argument, NULL, OPTION_RESTORE},
 	{"recover", no_argument, NULL, OPTION_RECOVER},
 	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
@@ -186,9 +188,10 @@ static int take_value(struct command_line *options, int option, const char *valu
 		options->dir = value;
 		options->what = option;
 		/* An unset variable in a script must not stand for the current directory. */
-		return require(*value,
-			       "the path of --backup, --restore, --import or --export is empty",
-			       ret_error);
+		return require(
+			*value,
+			"the path of --backup, --salvage, --restore, --import or --export is empty",
+			ret_error);
 	}
 }
 

@@ -35,6 +35,7 @@ enum {
 	OPTION_EXPORT,
 	OPTION_VERIFY,
 	OPTION_BACKUP,
+	OPTION_SALVAGE,
 	OPTION_RESTORE,
 	OPTION_RECOVER,
 	OPTION_DOWNGRADE,
@@ -51,7 +52,7 @@ struct command_line {
 	char **operands;
 	int operand_count;
 	const char *key;   /* of --get */
-	const char *dir;   /* of --backup, --restore, --import and --export */
+	const char *dir;   /* of --backup, --salvage, --restore, --import and --export */
 	int64_t epoch_min; /* of --restore and --recover; 0: none */
 	bool has_when;     /* --at, of --backup */
 	struct zk_when when;

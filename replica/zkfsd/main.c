@@ -434,6 +434,8 @@ static int run_by_hand(const struct command_line *options)
 	case OPTION_BACKUP:
 		return by_hand_backup(options->dir, options->has_when ? &options->when : NULL,
 				      options->operands[0]);
+	case OPTION_SALVAGE:
+		return by_hand_salvage(options->dir, options->operands[0]);
 	case OPTION_RESTORE:
 	case OPTION_RECOVER:
 		return by_hand_restore(options->dir, options->epoch_min, options->operands[0]);

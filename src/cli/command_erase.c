@@ -301,7 +301,7 @@ static int erase_paths(struct erase *erase)
 	return SHELL_OK;
 }
 
-static void name_replaced_trees(struct shell *shell)
+static void name_kept_files(struct shell *shell)
 {
 	struct ensemble_view view = command_survey(shell, shell->server).view;
 
@@ -311,6 +311,12 @@ static void name_replaced_trees(struct shell *shell)
 					 "Server %lld keeps old values in dataDir/replaced-tree, "
 					 "which erase does not reach. Remove that directory",
 					 (long long)view.members[i].sid);
+		if (ensemble_has_warning(&view.members[i].checkup, ENSEMBLE_KIND_DAMAGED_FILES))
+			(void)shell_fail(
+				shell,
+				"Server %lld keeps old values in zkfs-1/damaged, which erase does "
+				"not reach. Remove that directory once the server is in sync",
+				(long long)view.members[i].sid);
 	}
 	ensemble_view_release(&view);
 }
@@ -330,7 +336,7 @@ static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 	if (erase.renames.is_incomplete || erase.renames.has_hole)
 		(void)shell_fail(shell, "The history that was searched for renames is incomplete, "
 					"so the values may remain under other names");
-	name_replaced_trees(shell);
+	name_kept_files(shell);
 	map_release(&erase.others);
 	renames_release(&erase.renames);
 	return status;

@@ -100,7 +100,8 @@ struct ensemble_warning {
 };
 
 /* The member keeps a copy of a wrong tree, which an erase does not reach. */
-#define ENSEMBLE_KIND_REPLACED "replaced_tree"
+#define ENSEMBLE_KIND_REPLACED      "replaced_tree"
+#define ENSEMBLE_KIND_DAMAGED_FILES "damaged_files"
 /* The member's files are damaged, so it may be unable to send a snapshot. */
 #define ENSEMBLE_KIND_DAMAGE "damage"
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "replica/data/salvage.h"
 #include "replica/sqlite/store_db.h"
 #include "replica/sqlite/store_format.h"
 #include "src/base/assert.h"
@@ -14,9 +15,9 @@
 #include "t/fuzz/scratch-server.h"
 
 /*
- * A zkfs-1 folder, which is also what a backup is, is damaged, then served or restored. The input
- * is a byte of SCRATCH_ flags, then edits: a byte for the table, one for the column, one for the
- * row, a letter, a long, and a buffer.
+ * A zkfs-1 folder, which is also what a backup is, is damaged, salvaged, and served or restored.
+ * The input is a byte of SCRATCH_ flags, then edits: a byte for the table, one for the column, one
+ * for the row, a letter, a long, and a buffer.
  *
  *	N	the value becomes the long		A	the long is added to the value
  *	B	the value becomes the buffer		Z	the value becomes null
@@ -206,6 +207,18 @@ static void apply_edit(const struct config *config, const struct edit *edit, boo
 	free(pattern);
 }
 
+static void salvage(const struct config *config, bool is_intact)
+{
+	char *dir = mem_printf("%s/salvaged", config->data_dir);
+	FILE *report = fopen("/dev/null", "we");
+	struct error why = {0};
+
+	ASSERT(report);
+	ASSERT(salvage_run(config, dir, report, &why) == 0 || (why.text[0] && !is_intact));
+	ASSERT(fclose(report) == 0);
+	free(dir);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct jute_reader reader;
@@ -220,6 +233,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	jute_reader_init(&reader, data + 1, size - 1, FUZZ_SIZE_MAX);
 	for (; count < EDIT_COUNT_MAX && read_edit(&reader, &edit); count++)
 		apply_edit(&config, &edit, !(data[0] & KEEPS_CHECKSUMS));
+	salvage(&config, count == 0);
 	if (data[0] & SCRATCH_RESTORES)
 		scratch_restore(&config, config.data_dir);
 	else

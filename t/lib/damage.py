@@ -3,6 +3,7 @@
 damage.py text FILE TEXT        flips a bit in each place that has the text
 damage.py zero FILE OFFSET      zeroes 512 bytes
 damage.py any SEED FILE...      damages one of the files, and says how
+damage.py pick SEED FILE...     prints one of the files
 """
 import mmap
 import os
@@ -49,4 +50,8 @@ def anything(seed, *paths):
     print("seed", seed, kind, path, offset)
 
 
-{"text": text, "zero": zero, "any": anything}[sys.argv[1]](*sys.argv[2:])
+def pick(seed, *paths):
+    print(random.Random(int(seed)).choice(paths))
+
+
+{"text": text, "zero": zero, "any": anything, "pick": pick}[sys.argv[1]](*sys.argv[2:])

@@ -48,4 +48,34 @@ soon_logs () {
 	wait_for 60 "grep -e \"\$soon_pattern\" $1/log"
 }
 
+# refuses PATTERN ARGUMENT...: zkfsd exits with 2, and says that.
+refuses () {
+	refusal=$1
+	shift
+	test_status 2 timeout 30 "$builddir/zkfsd" "$@" >out 2>err && test_grep "$refusal" err
+}
+
+# databases_of NAME: the databases and their WALs, without the spare segment.
+databases_of () {
+	find "$1/data/zkfs-1" \( -name 'state.db*' -o -name 'tree.*' -o -name 'log.*.0*' \) \
+		! -name '*-shm' | sort
+}
+
+# empty_members: all members are stopped and lose their data, but keep their ports.
+empty_members () {
+	for emptied in $members
+	do
+		{ ! test -e "$emptied/pid" || kill_member "$emptied"; } &&
+		rm -rf "$emptied/data" "$emptied/log" "$emptied/earlier" && mkdir "$emptied/data" &&
+		echo "$emptied" >"$emptied/data/myid" || return 1
+	done
+}
+
+# launch_faulty NAME OPTION...: starts the server under strace, which injects faults.
+launch_faulty () {
+	faulty=$1
+	shift
+	launch "$faulty" strace -f -D -o "$faulty/trace" "$@" "$builddir/zkfsd" -f "$faulty/zoo.cfg"
+}
+
 prereq_SQLITE3 () { needs_program sqlite3; }

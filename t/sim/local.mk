@@ -43,6 +43,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/replica/rows.c %D%/replica/rows.h \
 	%D%/replica/watch.c \
 	%D%/replica/wire.c \
+	%D%/scenario/damaged.c %D%/scenario/damaged.h \
 	%D%/scenario/failovers.c %D%/scenario/failovers.h \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/misdirected.c %D%/scenario/misdirected.h \

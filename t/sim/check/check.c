@@ -381,7 +381,7 @@ void sim_check_epochs(struct sim_check *check, int64_t sid, bool may_lead)
 		return;
 	server->current_epoch = number;
 	/* One can be of the moment between a TRUNC and the epoch that it was for. */
-	if (server->disk->standing == ZAB_COPY)
+	if (server->disk->standing == ZAB_COPY || server->disk->standing == ZAB_DAMAGED)
 		return;
 	may_lead = may_lead || epoch->offerers >> sid & 1; /* it has given up meanwhile */
 	if (may_lead && (epoch->candidate == 0 || epoch->candidate == sid))

@@ -173,6 +173,9 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_TRUNC_TO_APPLIED] = "trunc-to-applied",
 		[ZAB_MUTATION_KEEP_OLD_TAIL] = "keep-old-tail",
 		[ZAB_MUTATION_SKIP_OWN_PROMISE] = "skip-own-promise",
+		[ZAB_MUTATION_DAMAGED_FORM] = "damaged-form",
+		[ZAB_MUTATION_DAMAGED_IS_MEMBER] = "damaged-is-member",
+		[ZAB_MUTATION_TORN_VOTES_AT_ONCE] = "torn-votes-at-once",
 	};
 
 	return mutation < ZAB_MUTATION_COUNT ? names[mutation] : NULL;

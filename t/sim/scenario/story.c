@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "t/sim/run.h"
+#include "t/sim/scenario/damaged.h"
 #include "t/sim/scenario/failovers.h"
 #include "t/sim/scenario/life.h"
 #include "t/sim/scenario/misdirected.h"
@@ -246,6 +247,15 @@ static const struct {
 	[SIM_STORY_MISDIRECTED] = {.name = "misdirected",
 				   .tell = sim_misdirected_tell,
 				   .voters_min = 3},
+	[SIM_STORY_DAMAGED] = {.name = "damaged",
+			       .tell = sim_damaged_minority,
+			       .is_mixed = true,
+			       .voters_min = 3},
+	[SIM_STORY_MOSTLY_DAMAGED] = {.name = "mostly-damaged",
+				      .tell = sim_damaged_majority,
+				      .voters_min = 3,
+				      .ends_there = true},
+	[SIM_STORY_TORN] = {.name = "torn", .tell = sim_damaged_tail, .voters_min = 3},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",
 				 .tell = sim_past_survivors,

@@ -64,6 +64,12 @@ enum sim_story {
 	SIM_STORY_FAILOVERS,
 	/* A server's addresses lead to another ensemble. Told only when it is asked for. */
 	SIM_STORY_MISDIRECTED,
+	/* Servers replace damaged data during faults. Told only when it is asked for. */
+	SIM_STORY_DAMAGED,
+	/* A majority gives up its data, and nobody serves. Told only when it is asked for. */
+	SIM_STORY_MOSTLY_DAMAGED,
+	/* Logs lose their last commit, and no write is lost. Told only when it is asked for. */
+	SIM_STORY_TORN,
 	SIM_STORY_COUNT,
 };
 

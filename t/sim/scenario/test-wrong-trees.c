@@ -177,6 +177,22 @@ static void tell_all_flagged(struct sim_ensemble *ensemble)
 	suffer_faults(ensemble);
 }
 
+/* The damaged files may hold the only right tree, so the operator has to choose. */
+static void tell_damaged(struct sim_ensemble *ensemble)
+{
+	sim_ensemble_crash(ensemble);
+	sim_host_damage(ensemble->hosts[0]);
+	restart_flagged(ensemble->hosts[1]);
+	restart_flagged(ensemble->hosts[2]);
+	sim_ensemble_start(ensemble);
+	expect(ensemble, !sim_ensemble_wait(ensemble, sim_ensemble_has_leader, WAIT_MS / 4),
+	       "a suspect serves beside a damaged voter");
+	sim_ensemble_crash(ensemble);
+	for (int i = 0; i < ensemble->count; i++)
+		replica_at(ensemble, i)->is_flagged = false;
+	sim_ensemble_start(ensemble);
+}
+
 /* One of two servers is wrong, and the third has lost its disk. */
 static void tell_dispute(struct sim_ensemble *ensemble)
 {
@@ -286,6 +302,11 @@ static void a_dispute_waits_for_the_operator(void **state)
 	run(tell_dispute, 3, 0);
 }
 
+static void suspects_wait_beside_a_damaged_voter(void **state)
+{
+	run(tell_damaged, 3, 0);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -294,6 +315,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(one_sound_voter_repairs_all_suspects),
 		cmocka_unit_test(suspects_alone_lose_nothing_and_serve),
 		cmocka_unit_test(a_dispute_waits_for_the_operator),
+		cmocka_unit_test(suspects_wait_beside_a_damaged_voter),
 	};
 
 	if (argc > 1)

@@ -518,6 +518,25 @@ void sim_disk_wipe(struct sim_disk *disk)
 	set_marks(disk, NULL);
 }
 
+void sim_disk_damage(struct sim_disk *disk)
+{
+	note_loss(disk);
+	if (disk->standing == ZAB_MEMBER && sim_disk_logged(disk) > 0)
+		disk->standing = ZAB_DAMAGED;
+	generation_release(&disk->valid);
+}
+
+void sim_disk_tear(struct sim_disk *disk)
+{
+	struct sim_generation *valid = &disk->valid;
+	zxid_t last = sim_disk_logged(disk);
+
+	note_loss(disk);
+	disk->has_torn_log = true;
+	if (last > valid->tree_zxid && zxid_epoch(last) == disk->current_epoch)
+		blob_unref(valid->rows[--valid->row_count].txn);
+}
+
 void sim_disk_forget(struct sim_disk *disk)
 {
 	ASSERT(!disk->is_open);

@@ -68,6 +68,7 @@ struct sim_disk {
 	uint32_t current_epoch;
 	struct blob *marks; /* opaque; NULL: none were stored */
 	struct sim_generation valid;
+	bool has_torn_log; /* The next start finds an incomplete commit. */
 	/* What was durable in the stores that were lost here. Only for who checks. */
 	zxid_t wiped_zxid;
 	uint32_t wiped_epoch;
@@ -114,6 +115,10 @@ void sim_disk_set_stuck(struct sim_disk *disk, bool is_stuck);
 void sim_disk_sync(struct sim_disk *disk, size_t count);
 /* A new, empty disk. Closed. */
 void sim_disk_wipe(struct sim_disk *disk);
+/* A member gives up its tree and log, as in replica/store/store_quarantine.h. Closed. */
+void sim_disk_damage(struct sim_disk *disk);
+/* The last row is torn, unless the tree or the epochs were written after it. Closed. */
+void sim_disk_tear(struct sim_disk *disk);
 /* All that could tell its history from another goes: rows that the tree has, but for the last, and
  * marks. An earlier version left it so. Closed. */
 void sim_disk_forget(struct sim_disk *disk);

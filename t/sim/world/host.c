@@ -412,11 +412,13 @@ void sim_host_start(struct sim_host *host)
 		.base_zxid = disk->valid.base,
 		.tree_zxid = disk->valid.tree_zxid,
 		.committed_zxid = sim_disk_committed(disk),
+		.has_torn_log = disk->has_torn_log,
 	};
 
 	ASSERT(!host->is_up);
 	if (host->world->has_failed)
 		return; /* nothing begins any more */
+	disk->has_torn_log = false;
 	add_self(host);
 	host->config.version = host->is_reticent || host->is_released ? NULL : "simulated";
 	host->config.founding_id =
@@ -492,6 +494,15 @@ void sim_host_wipe(struct sim_host *host)
 	sim_disk_wipe(&host->disk);
 	host->was_wiped = true;
 	host->config.may_bootstrap = false;
+}
+
+void sim_host_damage(struct sim_host *host)
+{
+	if (host->is_up)
+		sim_host_crash(host, false);
+	sim_trace(host->world, host->sid, "damage", 0, 0, 0);
+	sim_disk_damage(&host->disk);
+	host->was_wiped = !host->is_observer; /* The votes of an observer count for nobody. */
 }
 
 void sim_host_renew(struct sim_host *host)

@@ -142,6 +142,8 @@ void sim_host_keep_members(struct sim_host *host, const struct members *members,
 			   const struct members *last_seen);
 /* Give a server that is down a new disk. */
 void sim_host_wipe(struct sim_host *host);
+/* The process crashes if it runs, and the next one gives up the data (sim_disk_damage). */
+void sim_host_damage(struct sim_host *host);
 /* Wipe a server of which nothing is expected, as all others are begun anew, too. */
 void sim_host_renew(struct sim_host *host);
 /* The tree on the disk catches up, unless it is being written. */

@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <sqlite3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -136,4 +137,12 @@ void store_make_some(struct rig *rig)
 			rig_write_tree(rig, rig->now.durable - 2);
 	}
 	rig_work(rig);
+}
+
+void store_lose_position(const struct rig *rig)
+{
+	char *path = store_file(rig, "last-logged");
+
+	assert_int_equal(remove(path), 0);
+	free(path);
 }

@@ -18,6 +18,9 @@ void store_must_load(struct rig *rig, const struct store_loader *loader, void *d
 /* A history over several segments, with a tree behind it. */
 void store_make_some(struct rig *rig);
 
+/* Remove the recorded position, which a power failure may lose too. */
+void store_lose_position(const struct rig *rig);
+
 /* The path of a file in the data directory; the caller frees it. */
 char *store_file(const struct rig *rig, const char *name);
 unsigned store_count_files(const char *dir, const char *prefix, const char *suffix);

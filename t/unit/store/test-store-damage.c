@@ -429,9 +429,14 @@ static void test_after_kill_a_torn_last_commit_costs_only_itself(void **state)
 	unsigned acknowledged = rig->now.durable;
 	struct damage_count count;
 
-	/* The next commit stands for one that wasn't acknowledged. */
 	rig_append(rig, 2);
 	rig_work(rig);
+	count = damage(rig, wal, 0, end_of_frames(path), 1490 * rig_stride(), cut,
+		       rig->now.durable);
+	assert_true(count.tried > 0);
+	assert_int_equal(count.refused, count.tried);
+	/* Without its record, that commit stands for one that wasn't acknowledged. */
+	store_lose_position(rig);
 	count = damage(rig, wal, before_last, SIZE_MAX, 149 * rig_stride(), flip_byte,
 		       acknowledged);
 	assert_true(count.tried > 20 / rig_stride());
@@ -518,6 +523,7 @@ static void test_in_a_used_wal_a_torn_last_commit_costs_only_itself(void **state
 	must_hold_older_frames(path, before_last);
 	rig_append(rig, 1);
 	rig_work(rig);
+	store_lose_position(rig);
 	count = damage(rig, wal, before_last, end_of_frames(path), 297 * rig_stride(), flip_byte,
 		       acknowledged);
 	assert_true(count.tried > 10 / rig_stride());

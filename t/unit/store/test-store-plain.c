@@ -73,6 +73,7 @@ static void test_a_torn_commit_is_not_taken_for_damage(void **state)
 	size = disk_file_size(own);
 	rig_append(rig, 1);
 	rig_work(rig);
+	store_lose_position(rig);
 	rig_copy_dir(rig->data_dir, copy);
 	file = fopen(wal, "r+e");
 	assert_non_null(file);

@@ -296,6 +296,11 @@ static void test_each_kind_of_damage_is_found_and_repaired(void **state)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		char *path = find(world, cases[i].pattern);
 
+		/* The WAL of state.db has frames only until its next checkpoint. */
+		if (strcmp(cases[i].pattern, "state.db-wal") == 0)
+			assert_int_equal(store_db_run(&world->store->state_db.db,
+						      "pragma user_version = 1", &world->why),
+					 0);
 		assert_int_equal(scrub(world), 0);
 		cases[i].damage(path);
 		if (scrub(world) != -EBADMSG)

@@ -1,0 +1,15 @@
+#ifndef REPLICA_DATA_TRIAGE_H
+#define REPLICA_DATA_TRIAGE_H
+
+#include "replica/config/configuration.h"
+
+/*
+ * A start has failed with this error and sentence. Apply store/store_triage.h as the configuration
+ * allows, and log the result. Return 0 if the start should be tried again.
+ */
+int triage_run(const struct config *config, int error, struct error *why);
+
+/* Return 0 if a start would overcome the error. This changes nothing. */
+int triage_check(const struct config *config, int error, struct error *why);
+
+#endif

@@ -1,0 +1,34 @@
+#ifndef REPLICA_STORE_STORE_POSITION_H
+#define REPLICA_STORE_STORE_POSITION_H
+
+#include "replica/store/store_state.h"
+
+/*
+ * The file last-logged, beside the log, records the last durable zxid and the epochs. SQLite takes
+ * a missing or shortened WAL for a complete one, and this record reveals the loss.
+ *
+ * The record is written after each commit's sync, and is never synced itself. So it is exact after
+ * a process has crashed, and as old as the kernel's last writeback after a power failure. A missing
+ * or invalid record says nothing. A clean stop removes it, because state.db then knows the same.
+ *
+ *	long myid | generation | segment_zxid | logged_zxid | acceptedEpoch | currentEpoch | CRC-32
+ */
+struct store_position {
+	bool is_open;
+	int fd;
+};
+
+/* All that the record says must be durable. A failure leaves the previous record, or none. */
+void store_position_write(struct store_position *position, const struct store_dir *dir,
+			  const struct store_state_row *row, zxid_t logged_zxid);
+void store_position_close(struct store_position *position);
+/* The caller syncs the directory before it makes the log shorter. */
+int store_position_remove(const struct store_dir *dir, struct error *ret_error);
+
+/* Raise logged_zxid and the epochs of the row to the record's. -EBADMSG: it had lost epochs. */
+int store_position_apply(const struct store_dir *dir, struct store_state_row *row,
+			 struct error *ret_error);
+/* Return that logged_zxid alone. A server may be running. */
+zxid_t store_position_find(const struct store_dir *dir, const struct store_state_row *row);
+
+#endif
