@@ -112,7 +112,8 @@ test_expect_success 'after a power failure, a majority with a torn commit elects
 	rm 1/data/zkfs-1/last-logged && truncate -s 8000 "$wal" &&
 	launch_member zkfsd 1 && soon_logs 1 "incomplete commit" && stop_member 1 && rm 1/log &&
 	start_member zkfsd 1 2 && test_grep "incomplete commit.*waits briefly" 1/log &&
-	is_filled 1 200 && start_member zkfsd 3 && wait_for 30 "tree_is_written 3"
+	is_filled 1 200 && ! test -e 1/data/zkfs-1/torn-commit &&
+	start_member zkfsd 3 && wait_for 30 "tree_is_written 3"
 '
 
 test_expect_success 'three damaged members wait, also after a restart and more damage' '

@@ -64,6 +64,12 @@ test_expect_success 'damage to log that the tree contains prevents no start' '
 	stop_zkfsd trial && "$builddir/zkfsd" --verify trial/zoo.cfg
 '
 
+test_expect_success 'after a clean stop, a dataLogDir needs no segment' '
+	like young && mkdir -p logs/zkfs-1 && rm $store/log.* &&
+	write_zoo_cfg apart "dataLogDir=$PWD/logs" && mv $store apart/data &&
+	start_zkfsd apart && is_filled apart 300 && stop_zkfsd apart
+'
+
 test_expect_success 'after a crash, the commits that follow such damage are kept' '
 	like crashed && damage text $store/log.*.0*-wal early-value &&
 	start_zkfsd trial && kill_member trial && start_zkfsd trial && stop_zkfsd trial &&
@@ -87,7 +93,7 @@ test_expect_success STRACE 'a crash at any point of that loses nothing' - <<\EOT
 EOT
 
 test_expect_success 'an old row in the page of the last commit is not needed either' '
-	like crashed && damage text $store/log.*.0*-wal secret && cp seed/data/zkfs-1/tree.* $store &&
+	like crashed && damage last $store/log.*.0*-wal secret && cp seed/data/zkfs-1/tree.* $store &&
 	start_zkfsd trial && stop_zkfsd trial && rows_of trial/data >rows && test_cmp later rows
 '
 

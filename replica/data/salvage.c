@@ -357,23 +357,30 @@ static void leave_out(struct salvage *salvage, const struct txn *txn)
 	}
 }
 
+/* Return whether the znode lacks a change of that zxid that decides who may read it. */
+static bool is_outdated(const struct znode *znode, const struct txn_record *record, zxid_t zxid)
+{
+	const struct znode_stat stat = znode_stored_stat(znode);
+
+	if (record->type == ZK_OP_SET_ACL)
+		return stat.czxid <= zxid && stat.aversion < record->set_acl.version;
+	return record->type != ZK_OP_SET_DATA && stat.czxid < zxid;
+}
+
 /* The tree should contain this transaction. */
 static void lock_outdated(struct salvage *salvage, const struct txn *txn)
 {
 	struct txn_record record;
 
 	for (size_t at = 0; next_change(txn, &at, &record);) {
-		const struct txn_set_acl *change = &record.set_acl;
+		struct bytes path = path_of(&record);
 		const struct znode *znode =
-			record.type == ZK_OP_SET_ACL && is_absolute(change->path)
-				? tree_find(salvage->tree, change->path)
-				: NULL;
+			is_absolute(path) ? tree_find(salvage->tree, path) : NULL;
 
-		if (znode && znode_stored_stat(znode).czxid <= txn->header.zxid &&
-		    znode_stored_stat(znode).aversion < change->version &&
-		    tree_set_acls(salvage->tree, change->path, &salvage->locked, change->version) ==
-			    ZK_OK)
-			name(salvage, "change lost, now locked", change->path);
+		if (znode && is_outdated(znode, &record, txn->header.zxid) &&
+		    tree_set_acls(salvage->tree, path, &salvage->locked,
+				  znode_stored_stat(znode).aversion) == ZK_OK)
+			name(salvage, "change lost, now locked", path);
 	}
 }
 
@@ -391,7 +398,7 @@ static void apply_log(struct salvage *salvage)
 		if (txn_decode(blob_bytes(found->txn), &txn) < 0)
 			continue;
 		if (found->zxid <= tree_zxid(salvage->tree)) {
-			if (salvage->best.may_be_outdated)
+			if (!salvage->best.rows.is_accounted)
 				lock_outdated(salvage, &txn);
 			continue;
 		}
@@ -423,7 +430,7 @@ static void summarize(const struct salvage *salvage)
 			rows->head.row_count, rows->intact_count);
 	if (!rows->is_accounted)
 		fputs("Znodes whose names are unknown may be lost.\n", report);
-	if (salvage->best.may_be_outdated)
+	if (!rows->is_accounted && salvage->carving.committed_count > salvage->carving.intact_count)
 		fputs("Some znodes may have an earlier value and ACL, or may have been deleted.\n",
 		      report);
 	if (zxid < last_known_zxid(salvage))

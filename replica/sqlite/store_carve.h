@@ -22,9 +22,10 @@ struct store_carving {
 	size_t committed_count; /* The last commit that can be recognized ends after so many. */
 	size_t previous_count;  /* The commit before it ends here. */
 	bool is_last_intact;    /* The last commit has no damage. */
-	bool has_rest;          /* A part of another commit may follow it. */
-	bool has_lost_frame;    /* An earlier version of an unknown page may show through. */
-	void **copies;          /* These hold rows that span pages. */
+	bool is_previous_intact;
+	bool has_rest;       /* A part of another commit may follow it. */
+	bool has_lost_frame; /* An earlier version of an unknown page may show through. */
+	void **copies;       /* These hold rows that span pages. */
 	size_t copy_count;
 	size_t copy_capacity;
 };

@@ -393,9 +393,7 @@ static int tidy(struct store *store, const struct store_recovered *recovered,
 	row.myid = store->state.myid;
 	row.standing = standing_of(store, recovered->logged_zxid);
 	row.logged_zxid = recovered->logged_zxid;
-	/* A member finds a torn commit at each start, until it has logged something newer. */
-	store->has_doubtful_end = recovered->is_torn && !store->is_standalone;
-	row.log_ends = !store->has_doubtful_end;
+	row.log_ends = 1;
 	row.segment_zxid = 0;
 	if (recovered->segment_count > 0)
 		row.segment_zxid = recovered->segments[recovered->segment_count - 1].first_zxid;
@@ -449,6 +447,9 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 		return error;
 	/* What the truncation changed. */
 	store->state.base_zxid = store->state_db.row.base_zxid;
+	if (!store->is_standalone)
+		recovered.is_torn =
+			store_position_doubt(&store->position, &store->dir, recovered.is_torn);
 	error = tidy(store, &recovered, ret_error);
 	if (!error && store->tree.db.format != STORE_TREE_FORMAT && !store->keeps_format)
 		error = store_convert_tree(&store->tree, &store->dir, store->generation,
@@ -602,14 +603,14 @@ static void note_close(struct store *store)
 	struct store_state_row row = store->state_db.row;
 	struct error why;
 
-	row.log_ends = !store->has_doubtful_end;
 	row.logged_zxid = store->durable_zxid;
+	row.log_ends = 1;
 	/* All that is lost with it is that knowledge; the process ends anyway. */
 	if (!store->state_db.row.log_ends)
 		(void)store_state_write(&store->state_db, &row, &why);
 	else
 		(void)store_state_checkpoint(&store->state_db, &why);
-	if (store->state_db.row.logged_zxid == store->durable_zxid)
+	if (store->state_db.row.log_ends)
 		(void)store_position_remove(&store->dir, &why);
 }
 

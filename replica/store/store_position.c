@@ -7,11 +7,14 @@
 #include <unistd.h>
 
 #include "replica/crc/crc.h"
+#include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 
-#define NAME "last-logged"
+#define NAME       "last-logged"
+#define DOUBT_NAME "torn-commit"
 
 enum { MYID, GENERATION, SEGMENT, LOGGED, ACCEPTED_EPOCH, CURRENT_EPOCH, FIELD_COUNT };
 enum { CRC_AT = 8 * FIELD_COUNT, RECORD_SIZE = CRC_AT + 4 };
@@ -95,4 +98,23 @@ zxid_t store_position_find(const struct store_dir *dir, const struct store_state
 
 	(void)store_position_apply(dir, &known, &why); /* A running server may have newer epochs. */
 	return known.logged_zxid;
+}
+
+bool store_position_doubt(struct store_position *position, const struct store_dir *dir,
+			  bool is_torn)
+{
+	char *path = mem_printf("%s/" DOUBT_NAME, dir->data);
+
+	if (is_torn)
+		(void)data_dir_write_file(path, ""); /* This start waits even without the file. */
+	position->has_doubt = is_torn || disk_exists(path);
+	free(path);
+	return position->has_doubt;
+}
+
+void store_position_end_doubt(struct store_position *position, const struct store_dir *dir)
+{
+	if (position->has_doubt)
+		(void)unlinkat(dir->data_fd, DOUBT_NAME, 0); /* A file that stays costs a wait. */
+	position->has_doubt = false;
 }

@@ -16,6 +16,7 @@
 struct store_position {
 	bool is_open;
 	int fd;
+	bool has_doubt;
 };
 
 /* All that the record says must be durable. A failure leaves the previous record, or none. */
@@ -30,5 +31,13 @@ int store_position_apply(const struct store_dir *dir, struct store_state_row *ro
 			 struct error *ret_error);
 /* Return that logged_zxid alone. A server may be running. */
 zxid_t store_position_find(const struct store_dir *dir, const struct store_state_row *row);
+
+/*
+ * A load removes the traces of a torn commit, so the file torn-commit remembers it until the member
+ * has synchronized. Return whether this load or an earlier one has found such a commit.
+ */
+bool store_position_doubt(struct store_position *position, const struct store_dir *dir,
+			  bool is_torn);
+void store_position_end_doubt(struct store_position *position, const struct store_dir *dir);
 
 #endif

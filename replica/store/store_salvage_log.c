@@ -90,7 +90,9 @@ static bool find_rows(struct store_carving *carving, struct rows *found)
 	before = carving->is_last_intact ? 0 : found->last_zxid;
 	if (carving->committed_count > carving->intact_count)
 		store_carve_rows(carving, carving->committed_count, collect_row, found);
-	return found->last_zxid > before && (carving->is_last_intact || !carving->has_lost_frame);
+	return found->last_zxid > before &&
+	       (carving->is_last_intact ||
+		(carving->is_previous_intact && !carving->has_lost_frame));
 }
 
 static int add_segment(struct store_salvaged_log *log, const char *path, zxid_t first_zxid,

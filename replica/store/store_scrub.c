@@ -94,7 +94,7 @@ static void take_finding(struct store *store)
 	char *path = finding_path(store);
 	struct error why;
 
-	if (unlink(path) == 0) {
+	if (unlink(path) == 0 && store->state.standing != ZAB_DAMAGED) {
 		(void)error_set(&why, -EBADMSG,
 				"a write to the tree has met damage before this start");
 		report_damage(store, store->scrub.revision, &why);

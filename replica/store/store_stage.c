@@ -74,6 +74,8 @@ int store_stage_install(struct store *store, const struct store_job *job, struct
 	error = store_state_write(&store->state_db, &row, ret_error);
 	if (error)
 		return error;
+	if (job->type == STORE_JOB_INSTALL)
+		store_position_end_doubt(&store->position, &store->dir);
 	store_lock(store);
 	store_add_void(store, store->parked.generation, row.generation);
 	store_scrub_note_installed(store);

@@ -162,10 +162,11 @@ static int check_needed_log(struct triage *triage)
 
 	while (later < triage->segment_count && triage->segments[later] <= triage->tree_zxid)
 		later++;
-	if (later == 0 || triage->state.truncate_zxid != STORE_TRUNCATE_NONE)
+	if ((later == 0 && triage->segment_count > 0) ||
+	    triage->state.truncate_zxid != STORE_TRUNCATE_NONE)
 		return -EBADMSG;
 	/* An intact newest segment is kept as it is, because it may end with a torn commit. */
-	triage->obsolete_zxid = triage->segments[later - 1] - 1;
+	triage->obsolete_zxid = later > 1 ? triage->segments[later - 2] : 0;
 	if (later > 1 && later == triage->segment_count &&
 	    check_log(triage, later - 1, triage->tree_zxid, &why) == 0)
 		return 0;
@@ -186,12 +187,13 @@ static bool is_log_elsewhere(const struct triage *triage, const struct store_sta
 	char *spare = store_dir_new_log(triage->dir, stored->generation, "next");
 	bool has_trace = triage->segment_count > 0 || disk_exists(spare) ||
 			 triage->state.logged_zxid > stored->logged_zxid;
+	bool is_needed = !stored->log_ends || stored->logged_zxid != triage->tree_zxid;
 	bool is_being_moved = disk_exists(old_place) && !disk_exists(new_place);
 
 	free(new_place);
 	free(old_place);
 	free(spare);
-	return !has_trace || is_being_moved;
+	return is_being_moved || (!has_trace && is_needed);
 }
 
 /* An error means that there is no verdict. */

@@ -129,7 +129,6 @@ static int begin_segment(struct store *store, const char *made, const struct sto
 	state.segment_zxid = batch->first_zxid;
 	state.logged_zxid = batch->previous_zxid;
 	state.log_ends = 0;
-	store->has_doubtful_end = false;
 	/* Each process begins its own segment, so this comes before its first commit. */
 	if (store->is_standalone)
 		state.standing = ZAB_ALONE;
@@ -232,6 +231,8 @@ static int write_epochs(struct store *store, const struct store_job *job, struct
 	error = store_state_commit(&store->state_db, &state, ret_error);
 	if (!error)
 		record_position(store, store->durable_zxid);
+	if (!error && state.current_epoch == state.accepted_epoch)
+		store_position_end_doubt(&store->position, &store->dir);
 	return error;
 }
 

@@ -159,7 +159,6 @@ struct store {
 	struct store_state_db state_db;
 	struct store_segment segment;
 	struct store_position position;
-	bool has_doubtful_end;
 	bool is_makeshift;                   /* the segment was made in a hurry, without a WAL */
 	bool has_asked;                      /* for the next */
 	struct store_state_row staged_state; /* what state.db will say of the staged generation */

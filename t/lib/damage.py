@@ -1,6 +1,7 @@
 """Damage to the files of a store.
 
 damage.py text FILE TEXT        flips a bit in each place that has the text
+damage.py last FILE TEXT        does that only in the last place
 damage.py zero FILE OFFSET      zeroes 512 bytes
 damage.py any SEED FILE...      damages one of the files, and says how
 damage.py pick SEED FILE...     prints one of the files
@@ -18,12 +19,16 @@ def flip(file, offset, bit=0):
         os.pwrite(file.fileno(), bytes([byte[0] ^ 1 << bit]), offset)
 
 
-def text(path, wanted):
+def text(path, wanted, first=0):
     with open(path, "r+b") as file, mmap.mmap(file.fileno(), 0) as content:
         offsets = [match.start() for match in re.finditer(re.escape(wanted.encode()), content)]
         assert offsets, "the file lacks the text"
-        for offset in offsets:
+        for offset in offsets[first:]:
             flip(file, offset)
+
+
+def last(path, wanted):
+    text(path, wanted, -1)
 
 
 def zero(path, offset):
@@ -54,4 +59,5 @@ def pick(seed, *paths):
     print(random.Random(int(seed)).choice(paths))
 
 
-{"text": text, "zero": zero, "any": anything, "pick": pick}[sys.argv[1]](*sys.argv[2:])
+COMMANDS = {"text": text, "last": last, "zero": zero, "any": anything, "pick": pick}
+COMMANDS[sys.argv[1]](*sys.argv[2:])
