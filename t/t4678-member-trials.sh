@@ -43,10 +43,12 @@ resize () {
 }
 
 # files_of N SEED: a quarter of the trials hit any file, and the others one that has rows.
+# A running SQLite maps its -shm files, and ends with SIGBUS if one is cut.
 files_of () {
 	if test $(($2 % 4)) = 0
 	then
-		find "$1/data/zkfs-1" -maxdepth 1 -type f | sort
+		find "$1/data/zkfs-1" -maxdepth 1 -type f | sort |
+			if test -e "$1/pid"; then grep -v -e -shm; else cat; fi
 	else
 		find "$1/data/zkfs-1" -maxdepth 1 -name 'tree.*' -size +12k ! -name '*-shm' | sort &&
 		find "$1/data/zkfs-1" -maxdepth 1 -name 'log.*.0*-wal' | sort | tail -n 1

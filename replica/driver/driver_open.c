@@ -44,6 +44,10 @@ static int explain(const struct driver *driver, int error, struct error *ret_err
 			  "%s; zkfsd runs as user %u: check the owner of the files, which a start "
 			  "as root changes",
 			  ret_error->text, (unsigned)geteuid());
+	else if (error == -EIO)
+		error_set(ret_error, error,
+			  "%s; check the permissions and the disk, and " STORE_DAMAGE_ADVICE,
+			  ret_error->text);
 	free(address);
 	return store_advise(error, ret_error);
 }

@@ -53,9 +53,9 @@ static int check_row(struct load *load, int64_t stored, uint32_t computed, const
 		     struct bytes name)
 {
 	if (stored != computed)
-		return store_db_damaged(&load->tree->db, load->ret_error,
-					"the checksum of %s %.*s is wrong", table, name.size,
-					(const char *)name.data);
+		return store_db_damaged(
+			&load->tree->db, load->ret_error, "the checksum of %s %.*s is wrong", table,
+			(int)bytes_size(name), name.data ? (const char *)name.data : "");
 	load->row_count++;
 	load->checksum_sum += computed;
 	return 0;

@@ -86,6 +86,7 @@ static const struct option known_options[] = {
 	{"mount-log", no_argument, NULL, OPTION_MOUNT_LOG},
 	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
 	{"status", no_argument, NULL, OPTION_STATUS},
+	{"s", no_argument, NULL, OPTION_STATUS}, /* Earlier releases accept this abbreviation. */
 	{"import", required_argument, NULL, OPTION_IMPORT},
 	{"export", required_argument, NULL, OPTION_EXPORT},
 	{"verify", no_argument, NULL, OPTION_VERIFY},

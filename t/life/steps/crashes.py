@@ -1,4 +1,5 @@
 """Crashes and lost disks that the ensemble survives."""
+from ..expect import expect
 from .step import step
 
 
@@ -28,6 +29,7 @@ def replace_a_disk(life, dice):
     life.clients.see_progress()
     life.ensemble.start(dice)
     replace_a_tree(life, dice)
+    lose_a_file(life, dice)
 
 
 def replace_a_tree(life, dice):
@@ -36,3 +38,13 @@ def replace_a_tree(life, dice):
     (member.data_dir / "tree-is-wrong").touch()
     life.ensemble.start(dice)
     member.verify(member.data_dir / "replaced-tree")
+
+
+def lose_a_file(life, dice):
+    member = life.ensemble.pick(dice, life.ensemble.dispensable)
+    store = member.data_dir / "zkfs-1"
+    member.kill()
+    for file in [*store.glob("tree.*.db"), *store.glob("repairs")]:
+        file.unlink()
+    life.ensemble.start(dice)
+    expect((store / "damaged").exists(), f"{member} has not kept its damaged files")
