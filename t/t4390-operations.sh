@@ -147,9 +147,9 @@ test_expect_success 'Replace a disk' '
 '
 
 test_expect_success 'A wrong tree' '
-	run_example "Damaged data and wrong trees" 2 >out &&
+	run_example "Damaged data" 2 >out &&
 	test_grep " 0 different" out &&
-	follow "Damaged data and wrong trees" 3 &&
+	follow "Damaged data" 3 &&
 	all_serve wednesday 1 2 3 &&
 	"$builddir/zkfsd" --verify 1/data/replaced-tree
 '

@@ -81,7 +81,7 @@ static void look_at_process(const struct warnings *warnings)
 		    monitor->client_descriptor_count, monitor->client_descriptor_count_max);
 }
 
-#define TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)."
+#define TREE_ADVICE "Read \"Damaged data\" in zkfsd-operations(7)."
 
 static void look_at_tree(const struct warnings *warnings)
 {

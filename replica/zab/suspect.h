@@ -32,7 +32,7 @@ struct learner;
 
 enum suspect_phase { SUSPECT_NONE, SUSPECT_DRAINING, SUSPECT_SAVING, SUSPECT_WAITING };
 
-#define ZAB_WRONG_TREE_ADVICE "Read \"A wrong tree\" in zkfsd-operations(7)"
+#define ZAB_WRONG_TREE_ADVICE "Read \"Damaged data\" in zkfsd-operations(7)"
 
 /* The log says why, and "at" zxid. */
 void suspect_begin(struct zab *zab, const char *why, zxid_t zxid);

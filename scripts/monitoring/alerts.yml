@@ -120,7 +120,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The data of {{ $labels.instance }} differs from its leader's."
-          description: "Run zkcli status, and read 'A wrong tree' in zkfsd-operations(7)."
+          description: "Run zkcli status, and read 'Damaged data' in zkfsd-operations(7)."
 
       - alert: ZkfsDataDamaged
         expr: zkfs_data_damaged == 1

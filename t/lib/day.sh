@@ -424,8 +424,8 @@ test_expect_success 'Two histories, A wrong tree, and Purge the disks' - <<\EOT
 	operate "Two histories" 1 &&
 	operate "Two histories" 2 &&
 	all_is_well &&
-	operate "Damaged data and wrong trees" 2 &&
-	operate "Damaged data and wrong trees" 3 &&
+	operate "Damaged data" 2 &&
+	operate "Damaged data" 3 &&
 	wait_for 60 "at zk1 zkfsd --verify /var/lib/zkfs/replaced-tree" &&
 	all_is_well &&
 	operate "Purge the disks" &&
