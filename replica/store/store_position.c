@@ -29,9 +29,11 @@ void store_position_write(struct store_position *position, const struct store_di
 	uint8_t record[RECORD_SIZE];
 
 	if (!position->is_open) {
-		position->fd = openat(dir->log_fd, NAME,
-				      O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
+		char *path = mem_printf("%s/" NAME, dir->log);
+
+		position->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
 		position->is_open = position->fd >= 0;
+		free(path);
 	}
 	for (size_t i = 0; i < FIELD_COUNT; i++)
 		endian_put_u64(record + 8 * i, (uint64_t)fields[i]);

@@ -75,7 +75,9 @@ empty_members () {
 launch_faulty () {
 	faulty=$1
 	shift
-	launch "$faulty" strace -f -D -o "$faulty/trace" "$@" "$builddir/zkfsd" -f "$faulty/zoo.cfg"
+	# LeakSanitizer fails in a traced process.
+	launch "$faulty" env "ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0" \
+		strace -f -D -o "$faulty/trace" "$@" "$builddir/zkfsd" -f "$faulty/zoo.cfg"
 }
 
 prereq_SQLITE3 () { needs_program sqlite3; }
