@@ -52,7 +52,9 @@ void store_lag_pass(struct store_lag_meter *meter, zxid_t tree_zxid)
 		passed++;
 	}
 	meter->count -= passed;
-	memmove(meter->groups, meter->groups + passed, meter->count * sizeof(*meter->groups));
+	if (meter->groups)
+		memmove(meter->groups, meter->groups + passed,
+			meter->count * sizeof(*meter->groups));
 }
 
 void store_lag_cut(struct store_lag_meter *meter, zxid_t zxid)
