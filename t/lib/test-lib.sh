@@ -613,6 +613,8 @@ then
 	test_sweep
 	rm -rf "$TEST_STATE"
 fi
+# A run in another build directory leaves its namespaces too, if it is killed.
+test_remove_namespaces
 mkdir -p "$TEST_STATE" || exit 1
 echo 0 >"$TEST_STATE/count"
 trap 'kill $! && wait $!; test_sweep; exit 130' INT TERM HUP
