@@ -155,6 +155,28 @@ test_expect_success 'the writes after a gap are named, and expose nothing' '
 	serve_copy && ! zk "get /public" && zk "get /leaf/child" && stop_zkfsd trial
 '
 
+test_expect_success 'a znode whose deletion is lost is locked' - <<\EOT
+	like old && start_zkfsd trial &&
+	zk "create /gap gap-value-$(printf %09000d 5)" 'delete /leaf' && kill_member trial &&
+	rm $store/tree.* && cp old/zkfs-1/tree.* $store && damage text $store/log.*.0*-wal gap-value &&
+	salvage && test_grep "now locked: /leaf$" report
+EOT
+
+test_expect_success 'a later ACL does not expose a value that the disk has failed to replace' - <<\EOT
+	like old && start_zkfsd trial && zk 'set /leaf harmless' && wait_for 30 "tree_is_written trial" &&
+	sqlite3 -readonly $store/tree.1.db '.backup stale.db' &&
+	zk 'setAcl /leaf world:anyone:r' && kill_member trial &&
+	sqlite3 stale.db "attach 'file:old/zkfs-1/tree.1.db?immutable=1' as old;
+		replace into node select * from old.node where path = '/leaf'" &&
+	rm $store/tree.* && cp stale.db $store/tree.1.db &&
+	salvage && test_grep "now locked: /leaf$" report && test_grep "an earlier value" report &&
+	serve_copy && ! zk "get /leaf" && stop_zkfsd trial
+EOT
+
+test_expect_success 'a log that has dropped a torn commit is not called complete' '
+	like young && touch $store/torn-commit && salvage && test_grep "It is unknown" report
+'
+
 # The copy has only rows that the server once had, or locked ones. It lacks none without saying so.
 is_truthful () {
 	! grep -vxFf whole -f later rows | grep -v 73616C76616765 &&

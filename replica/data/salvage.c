@@ -34,6 +34,7 @@ struct salvage {
 	FILE *report;
 	struct store_dir dir;
 	bool has_state;
+	bool has_doubt; /* A start has dropped a torn commit. */
 	struct store_state_row state;
 	struct store_carving carving;
 	struct store_salvaged_log log;
@@ -42,6 +43,7 @@ struct salvage {
 	struct tree *tree;
 	struct zk_acls locked;
 	struct path_set stand_ins;
+	struct path_set outdated;
 };
 
 /* ---- the source ---- */
@@ -80,6 +82,7 @@ static int find_source(struct salvage *salvage, struct error *ret_error)
 	struct store_dir *dir = &salvage->dir;
 	int error = read_state(salvage, ret_error);
 
+	salvage->has_doubt = store_position_has_doubt(dir);
 	if (!error && salvage->state.standing == ZAB_DAMAGED) {
 		if (store_dir_lowest_generation(dir) == salvage->state.generation - 1)
 			return error_set(ret_error, -EBUSY,
@@ -98,6 +101,8 @@ static int find_source(struct salvage *salvage, struct error *ret_error)
 	if (salvage->state.generation == 0 || !disk_exists(dir->data))
 		return error_set(ret_error, -ENOENT, "%s has no data: check dataDir", dir->data);
 	salvage->state.logged_zxid = store_position_find(dir, &salvage->state);
+	if (salvage->has_doubt)
+		salvage->state.log_ends = 0;
 	/* A start moves the log to a new dataLogDir only after it has opened the tree. */
 	if (!has_log(salvage)) {
 		free(dir->log);
@@ -343,45 +348,61 @@ static void prepare_for(struct salvage *salvage, const struct txn *txn)
 	path_set_release(&created);
 }
 
-static void leave_out(struct salvage *salvage, const struct txn *txn)
-{
-	struct txn_record record;
-
-	for (size_t at = 0; next_change(txn, &at, &record);) {
-		struct bytes path = path_of(&record);
-		bool is_locked = record.type == ZK_OP_SET_ACL && is_absolute(path) &&
-				 tree_set_acls(salvage->tree, path, &salvage->locked,
-					       record.set_acl.version) == ZK_OK;
-
-		name(salvage, is_locked ? "change lost, now locked" : "change lost", path);
-	}
-}
-
-/* Return whether the znode lacks a change of that zxid that decides who may read it. */
+/* Return whether the znode lacks the change of that zxid. */
 static bool is_outdated(const struct znode *znode, const struct txn_record *record, zxid_t zxid)
 {
 	const struct znode_stat stat = znode_stored_stat(znode);
 
 	if (record->type == ZK_OP_SET_ACL)
 		return stat.czxid <= zxid && stat.aversion < record->set_acl.version;
-	return record->type != ZK_OP_SET_DATA && stat.czxid < zxid;
+	return (record->type == ZK_OP_SET_DATA ? stat.mzxid : stat.czxid) < zxid;
 }
 
-/* The tree should contain this transaction. */
-static void lock_outdated(struct salvage *salvage, const struct txn *txn)
+static const struct znode *find(const struct salvage *salvage, struct bytes path)
+{
+	return is_absolute(path) ? tree_find(salvage->tree, path) : NULL;
+}
+
+/* The tree should contain this transaction. A later ACL may not be meant for an earlier value. */
+static void find_outdated(struct salvage *salvage, const struct txn *txn)
 {
 	struct txn_record record;
 
 	for (size_t at = 0; next_change(txn, &at, &record);) {
-		struct bytes path = path_of(&record);
-		const struct znode *znode =
-			is_absolute(path) ? tree_find(salvage->tree, path) : NULL;
+		const struct znode *znode = find(salvage, path_of(&record));
 
-		if (znode && is_outdated(znode, &record, txn->header.zxid) &&
+		if (znode && is_outdated(znode, &record, txn->header.zxid))
+			path_set_add(&salvage->outdated, path_of(&record));
+	}
+}
+
+static void leave_out(struct salvage *salvage, const struct txn *txn)
+{
+	struct txn_record record;
+
+	for (size_t at = 0; next_change(txn, &at, &record);) {
+		if (record.type != ZK_OP_SET_DATA && find(salvage, path_of(&record)))
+			path_set_add(&salvage->outdated, path_of(&record));
+		else
+			name(salvage, "change lost", path_of(&record));
+	}
+}
+
+static void lock_outdated(struct salvage *salvage)
+{
+	const struct znode *znode = NULL;
+	struct buf text;
+
+	buf_init(&text, INT32_MAX);
+	while (salvage->outdated.count > 0 && (znode = tree_walk_next(salvage->tree, znode))) {
+		struct bytes path = znode_path(znode, &text);
+
+		if (path_set_has(&salvage->outdated, path) &&
 		    tree_set_acls(salvage->tree, path, &salvage->locked,
 				  znode_stored_stat(znode).aversion) == ZK_OK)
 			name(salvage, "change lost, now locked", path);
 	}
+	buf_release(&text);
 }
 
 static void apply_log(struct salvage *salvage)
@@ -399,7 +420,7 @@ static void apply_log(struct salvage *salvage)
 			continue;
 		if (found->zxid <= tree_zxid(salvage->tree)) {
 			if (!salvage->best.rows.is_accounted)
-				lock_outdated(salvage, &txn);
+				find_outdated(salvage, &txn);
 			continue;
 		}
 		if (follows && !is_complete(&salvage->best.rows))
@@ -429,16 +450,15 @@ static void summarize(const struct salvage *salvage)
 			"have changed the name of a lost znode.\n",
 			rows->head.row_count, rows->intact_count);
 	if (!rows->is_accounted)
-		fputs("Znodes whose names are unknown may be lost.\n", report);
-	if (!rows->is_accounted && salvage->carving.committed_count > salvage->carving.intact_count)
-		fputs("Some znodes may have an earlier value and ACL, or may have been deleted.\n",
+		fputs("Znodes whose names are unknown may be lost.\n"
+		      "Some znodes may have an earlier value and ACL, or may have been deleted.\n",
 		      report);
 	if (zxid < last_known_zxid(salvage))
 		fprintf(report,
 			"The writes after zxid 0x%" PRIx64 " are lost, at least up to 0x%" PRIx64
 			". They may have changed ACLs.\n",
 			(uint64_t)zxid, (uint64_t)last_known_zxid(salvage));
-	else if (!salvage->has_state ||
+	else if (!salvage->has_state || salvage->has_doubt ||
 		 !((salvage->state.log_ends && zxid == salvage->state.logged_zxid) ||
 		   salvage->log.has_intact_end))
 		fprintf(report,
@@ -462,6 +482,7 @@ static int write_backup(struct salvage *salvage, const struct config *config,
 	backup.tree = salvage->tree = tree_new(config->extended_types);
 	load_rows(salvage);
 	apply_log(salvage);
+	lock_outdated(salvage);
 	summarize(salvage);
 	zxid = tree_zxid(salvage->tree);
 	backup.accepted_epoch = number_max(salvage->state.accepted_epoch,
@@ -490,6 +511,7 @@ int salvage_run(const struct config *config, const char *dir, FILE *report, stru
 	int error = store_dir_check_format(config->data_dir, ret_error);
 
 	path_set_init(&salvage.stand_ins);
+	path_set_init(&salvage.outdated);
 	if (!error)
 		error = find_source(&salvage, ret_error);
 	if (!error)
@@ -497,6 +519,7 @@ int salvage_run(const struct config *config, const char *dir, FILE *report, stru
 	if (!error)
 		error = write_backup(&salvage, config, &files, dir, ret_error);
 	path_set_release(&salvage.stand_ins);
+	path_set_release(&salvage.outdated);
 	store_salvaged_tree_release(&salvage.best.rows);
 	store_salvaged_log_release(&salvage.log);
 	store_carve_release(&salvage.carving);

@@ -79,7 +79,8 @@ static void find_commits(struct store_carving *carving, size_t frame_count)
 		if (are_all_intact)
 			carving->intact_count = i + 1;
 		carving->has_lost_frame = has_lost_frame;
-		carving->is_previous_intact = carving->is_last_intact;
+		carving->is_previous_intact =
+			carving->previous_count == 0 || carving->is_last_intact;
 		carving->is_last_intact = is_commit_intact;
 		is_commit_intact = true;
 	}

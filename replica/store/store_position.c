@@ -102,6 +102,11 @@ zxid_t store_position_find(const struct store_dir *dir, const struct store_state
 	return known.logged_zxid;
 }
 
+bool store_position_has_doubt(const struct store_dir *dir)
+{
+	return disk_exists_in(dir->data, DOUBT_NAME);
+}
+
 bool store_position_doubt(struct store_position *position, const struct store_dir *dir,
 			  bool is_torn)
 {
@@ -109,7 +114,7 @@ bool store_position_doubt(struct store_position *position, const struct store_di
 
 	if (is_torn)
 		(void)data_dir_write_file(path, ""); /* This start waits even without the file. */
-	position->has_doubt = is_torn || disk_exists(path);
+	position->has_doubt = is_torn || store_position_has_doubt(dir);
 	free(path);
 	return position->has_doubt;
 }

@@ -38,6 +38,7 @@ zxid_t store_position_find(const struct store_dir *dir, const struct store_state
  */
 bool store_position_doubt(struct store_position *position, const struct store_dir *dir,
 			  bool is_torn);
+bool store_position_has_doubt(const struct store_dir *dir);
 void store_position_end_doubt(struct store_position *position, const struct store_dir *dir);
 
 #endif
