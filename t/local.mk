@@ -167,6 +167,8 @@ SH_TESTS = \
 	%D%/t4150-observer-masters.sh \
 	%D%/t4160-tls.sh \
 	%D%/t4170-greedy-clients.sh \
+	%D%/t4172-budget.sh \
+	%D%/t4174-runaway.sh \
 	%D%/t4180-descriptors.sh \
 	%D%/t4200-migration.sh \
 	%D%/t4210-upgrade.sh \

@@ -7,7 +7,7 @@ test_programs = $(filter-out %.sh,$(TESTS))
 
 # These take longest and so start first: started last, one of them would run alone.
 longest = t/sim/store/test-store-crash $(call scripts, \
-	t4571 t4572 t4573 t3602 t3601 t4391 \
+	t4571 t4572 t4573 t3602 t3601 t4391 t4174 \
 	t4360 t4400 t2300 t4100 t3300 t2200 t2210 t4160 t2030 t4080 t3150 t3120 t4220 t4200 \
 	t4330 t3200 t4150 t4040 t2002 t4020 t2080 t2060 t2040 t4050 t2110 t4000 t3160 t3250 t4340 \
 	t4370 t4660 t4700 t4800)
@@ -25,14 +25,14 @@ ci_scripts = $(call scripts, \
 	t0000 t0003 t0004 t0006 t2022 t2040 t2046 t2048 t2150 t2423 t2434 t2436 t2900 t3132 t3160 \
 	t3174 t3200 t3226 t3227 t3257 t3261 t3310 t3601 t3610 t4060 t4090 t4100 t4200 t4212 t4216 \
 	t4312 t4342 t4344 t4380 t4391 t4400 t4508 t4570 t4601 t4635 t4660 t4664 t4700 t4810 t4820 \
-	t4822 t2142 t4505 t4670 t4674 t4676)
+	t4822 t2142 t4505 t4670 t4674 t4676 t4172)
 
 # These run in the optimized build only: they are too slow with sanitizers, or test no code of ours.
 unsanitized_scripts = $(call scripts, \
 	t0003 t0004 t0006 t0012 t0022 t2152 t3602 t4076 t4180 t4214 t4216 t4391 t4571 t4572 t4573 t3162 \
 	t0000 t0001 t0002 t0010 t0020 t2081 t2100 t2140 t2300 t2310 t3120 t3150 t3160 t3161 t3172 \
 	t3173 t3180 t3182 t3200 t3420 t3600 t4010 t4030 t4110 t4120 t4130 t4140 t4170 t4200 t4210 t4212 t4220 t4305 \
-	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4396 t4400 t4634 t4632 t4905 t2142)
+	t4330 t4340 t4350 t4360 t4390 t4392 t4394 t4396 t4400 t4634 t4632 t4905 t2142 t4174)
 
 # make suite SUITE=NAME builds and runs suite_NAME, with the variables in environment_NAME,
 # which gets the path of the test as $(1).

@@ -57,7 +57,7 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen feeds peers members commit open restore transfer admin view checkup'
+driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen feeds peers budget members commit open restore transfer admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
 server_parts='action queue connection limiting reply local lease ping touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'

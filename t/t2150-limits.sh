@@ -81,6 +81,8 @@ transaction_size|follower||WARN.* $peer: .*jute.maxbuffer.* $session opcode=14 .
 acl_checks|standalone||WARN.* $peer: .* 134217728 bytes .* $session .* path="/acl"
 acl_checks|leader||WARN.* $host: .* 134217728 bytes .* $session .* path="/acl"
 quota|leader|enforceQuota=true|WARN.* $host: .*enforceQuota.* $session .* path="/q/more"
+memory|leader|memoryLimitMb=32|WARN.* $host: .* 16 MiB .*memoryLimitMb.* $session .* path="/n"
+session_memory|standalone|memoryLimitMb=4|WARN.* $peer: refused: .*memoryLimitMb
 reply_size|standalone||WARN.* $peer: closed: .*clientMemoryLimitMb.* $session opcode=22 .* path="/big"
 unread_replies|standalone|clientMemoryLimitMb=1024 history.retain=0|WARN.* $peer: closed: .* 268435456 bytes .* $session
 client_memory|standalone|clientMemoryLimitMb=8|WARN.* $peer: closed: .* 8 MiB .clientMemoryLimitMb.* $session size=8[0-9]{6}$

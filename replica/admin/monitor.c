@@ -117,6 +117,8 @@ static void visit_rest(const struct monitor *monitor, const struct visit *visit)
 	      (int64_t)monitor->metrics->counters[METRIC_PLAIN_LOCAL]);
 	if (monitor->is_member)
 		gauge(visit, "quorum_size", (int64_t)monitor->voter_count);
+	gauge(visit, "tree_memory_bytes", monitor->tree_memory_size);
+	gauge(visit, "tree_memory_limit_bytes", monitor->tree_memory_size_max);
 	gauge(visit, "client_memory_bytes", (int64_t)monitor->client_memory_size);
 	gauge(visit, "client_memory_limit_bytes", (int64_t)monitor->client_memory_size_max);
 	gauge(visit, "client_descriptors", (int64_t)monitor->client_descriptor_count);

@@ -81,6 +81,8 @@ struct monitor {
 	size_t connection_count;
 	size_t client_memory_size; /* All connections together hold this memory. */
 	size_t client_memory_size_max;
+	int64_t tree_memory_size;
+	int64_t tree_memory_size_max;       /* It is 0 if the budget is off. */
 	size_t client_descriptor_count;     /* So many connections have requested a session. */
 	size_t client_descriptor_count_max; /* The budget of descriptors allows so many. */
 	uint64_t limit_counts[LIMIT_COUNT];

@@ -105,13 +105,13 @@ static void write_largest_table(const struct zk_largest_table *table, struct buf
 	html_end_table(html);
 }
 
-static void write_size_warnings(const struct zk_largest_table *table, const char *noun,
+static void write_size_warnings(const struct zk_largest_table *table, enum zk_largest_kind kind,
 				struct buf *html)
 {
-	for (size_t i = 0; i < table->count && zk_largest_warning(table->rows[i].size); i++) {
-		buf_printf(html, "<p class=notice>The %s of ", noun);
+	for (size_t i = 0; i < table->count && zk_largest_warning(kind, table->rows[i].size); i++) {
+		buf_printf(html, "<p class=notice>The %s of ", zk_largest_noun(kind));
 		html_text(html, zk_largest_name(&table->rows[i]));
-		buf_printf(html, " %s.</p>\n", zk_largest_warning(table->rows[i].size));
+		buf_printf(html, " %s.</p>\n", zk_largest_warning(kind, table->rows[i].size));
 	}
 }
 
@@ -128,7 +128,7 @@ static void write_largest(const struct asker *asker, struct buf *html)
 	for (enum zk_largest_kind kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
 		buf_printf(html, "<h2>%s <small>as of zxid 0x%" PRIx64 "</small></h2>\n",
 			   zk_largest_title(kind), (uint64_t)largest.zxid);
-		write_size_warnings(&largest.tables[kind], zk_largest_noun(kind), html);
+		write_size_warnings(&largest.tables[kind], kind, html);
 		write_largest_table(&largest.tables[kind], html);
 	}
 }

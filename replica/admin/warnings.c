@@ -81,6 +81,27 @@ static void look_at_process(const struct warnings *warnings)
 		    monitor->client_descriptor_count, monitor->client_descriptor_count_max);
 }
 
+static void look_at_memory(const struct warnings *warnings)
+{
+	const struct monitor *monitor = &warnings->view->monitor;
+	const struct budget_use use = replica_memory_use(warnings->view->replica);
+	int64_t size_max = monitor->tree_memory_size_max;
+
+	if (size_max > 0 && use.tree_size * 100 >= size_max * WARNINGS_MEMORY_PERCENT)
+		say(warnings, "memory",
+		    "The tree takes %lld of the %lld MiB of memory that it may use here. A leader "
+		    "refuses more data at its own or a quorum's limit; a smaller member may crash. "
+		    "zkcli top names the largest subtrees. Read \"Out of memory\" in "
+		    "zkfsd-operations(7).",
+		    (long long)(use.tree_size >> 20), (long long)(size_max >> 20));
+	size_max = (int64_t)monitor->client_memory_size_max;
+	if (size_max > 0 && use.watches_size * 100 >= size_max * WARNINGS_MEMORY_PERCENT)
+		say(warnings, "watches",
+		    "Watches take %lld of the %lld MiB of memory that clients may use. At that "
+		    "limit, the server closes the connections that hold the most.",
+		    (long long)(use.watches_size >> 20), (long long)(size_max >> 20));
+}
+
 #define TREE_ADVICE "Read \"Damaged data\" in zkfsd-operations(7)."
 
 static void look_at_tree(const struct warnings *warnings)
@@ -142,7 +163,7 @@ static void look_at_sizes(const struct warnings *warnings)
 	if (!view->monitor.mode)
 		return;
 	scan = server_size_scan(replica_server(view->replica));
-	for (enum zk_largest_kind kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
+	for (enum zk_largest_kind kind = 0; kind < ZK_LARGEST_SUBTREES; kind++) {
 		enum zk_largest_risk risk = zk_largest_risk(size_scan_maximum(scan, kind), limit);
 
 		if (risk != ZK_LARGEST_FITS)
@@ -161,6 +182,7 @@ void warnings_find(const struct admin_view *view, struct ensemble_checkup *check
 
 	look_at_tree(&warnings);
 	look_at_disk(&warnings);
+	look_at_memory(&warnings);
 	look_at_process(&warnings);
 	look_at_certificates(&warnings);
 	look_at_sizes(&warnings);

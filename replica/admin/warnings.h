@@ -11,4 +11,7 @@ void warnings_find(const struct admin_view *view, struct ensemble_checkup *check
 /* Adds what is questionable in the configuration. Only this server's page shows that. */
 void warnings_find_remarks(const struct admin_view *view, struct ensemble_checkup *checkup);
 
+/* The tree and the watches each get a warning at this share of their memory. */
+enum { WARNINGS_MEMORY_PERCENT = 75 };
+
 #endif

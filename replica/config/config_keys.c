@@ -144,6 +144,7 @@ static const struct config_key keys[] = {
 	BENT_NUMBER("throttled_op_wait_time", request_wait_max_ms, 0),
 	SYSTEM_NUMBER("largeRequestThreshold", large_request_threshold, INT_MIN, INT_MAX),
 	SYSTEM_NUMBER("largeRequestMaxBytes", large_requests_size_max, 1, INT_MAX),
+	SYSTEM_NUMBER("memoryLimitMb", memory_mib_max, -1, INT_MAX),
 	SYSTEM_NUMBER("clientMemoryLimitMb", client_memory_mib_max, 0, INT_MAX),
 	BENT_NUMBER("connection_throttle_tokens", connect_tokens, 0),
 	BENT_NUMBER("connection_throttle_fill_time", connect_fill_ms, 1),

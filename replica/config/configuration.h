@@ -122,6 +122,7 @@ struct config {
 	int request_wait_max_ms;
 	int large_request_threshold;
 	int large_requests_size_max;
+	int memory_mib_max; /* 0 takes the limit of the system, and -1 turns the budget off. */
 	int client_memory_mib_max; /* 0: a share of the memory that the process may use */
 	int connect_tokens;
 	int connect_fill_ms;

@@ -7,7 +7,6 @@
 #include "replica/quorum/members.h"
 #include "replica/store/data_dir.h"
 #include "replica/system/audit.h"
-#include "replica/system/memory_limit.h"
 #include "src/base/assert.h"
 #include "src/base/msec.h"
 #include "src/zk/version.h"
@@ -44,8 +43,6 @@ static void configure_throttles(struct server_config *server, const struct confi
 	server->request_wait_max_ms = config->request_wait_max_ms;
 	server->large_request_threshold = config->large_request_threshold;
 	server->large_requests_size_max = config->large_requests_size_max;
-	server->memory_size_max = memory_limit_for_clients(config->client_memory_mib_max);
-	server->output_size_max = server->memory_size_max / 2;
 	server->connects = (struct bucket_config){
 		.size = weigh(config->connect_tokens, global),
 		.fill_ms = config->connect_fill_ms,

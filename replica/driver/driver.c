@@ -11,6 +11,7 @@
 #include "replica/data/rehearsal.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_budget.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_feeds.h"
@@ -32,9 +33,7 @@
 #include "replica/driver/driver_wrong_tree.h"
 #include "replica/driver/preflight.h"
 #include "replica/store/data_dir.h"
-#include "replica/system/heap_trim.h"
 #include "replica/system/memory.h"
-#include "replica/system/memory_limit.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -43,9 +42,6 @@ enum {
 	/* The loop was held up if it does what was due by such a part of a tick too late. */
 	LATE_SHARE = 4,
 	LATE_TURNS = 3,
-	/* A znode takes about this much besides its path and data, and a connection in all. */
-	ZNODE_SIZE = 112,
-	CONNECTION_SIZE = 4096,
 };
 
 /* The driver, its parts, and the fields that only this file uses are one allocation. */
@@ -60,6 +56,7 @@ struct whole {
 	struct driver_past past;
 	struct driver_sasl sasl;
 	struct driver_memory memory;
+	struct driver_budget budget;
 	struct driver_ports ports;
 	struct driver_feeds feeds;
 	struct driver_peers peers;
@@ -73,8 +70,6 @@ struct whole {
 	msec_t due_ms;    /* The next turn was due at this time. */
 	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
 	msec_t stop_ms;   /* The server stops at this time at the latest; or 0. */
-	struct memory_heap heap;
-	struct heap_trim trim;
 };
 
 static struct whole *whole_of(struct driver *driver)
@@ -208,7 +203,7 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
 	due_ms = min_ms(due_ms, driver->room->due_ms);
 	if (replica_tree(driver->replica))
-		due_ms = min_ms(due_ms, whole_of(driver)->trim.due_ms);
+		due_ms = min_ms(due_ms, driver->budget->trim.due_ms);
 	if (driver->wrong_tree->retry_ms != 0)
 		due_ms = min_ms(due_ms, driver->wrong_tree->retry_ms);
 	if (is_lingering(driver))
@@ -262,21 +257,6 @@ static void finish_stop(struct driver *driver)
 	loop_stop(driver->loop);
 }
 
-/* Buffers come and go with every burst, so they do not count as data in use. */
-static void tend_heap(struct driver *driver)
-{
-	const struct tree *tree = replica_tree(driver->replica);
-	struct server *server = replica_server(driver->replica);
-
-	memory_follow_heap(&whole_of(driver)->heap);
-	if (tree)
-		heap_trim_step(&whole_of(driver)->trim, loop_now_ms(driver->loop),
-			       tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +
-				       tree_session_count(tree) * CONNECTION_SIZE +
-				       undo_log_held_size(driver->undo_log) +
-				       (server ? server_watches(server)->size : 0));
-}
-
 static void run_turn(struct loop_hook *hook)
 {
 	struct driver *driver = &list_item(hook, struct whole, hook)->driver;
@@ -284,6 +264,7 @@ static void run_turn(struct loop_hook *hook)
 	if (driver_is_over(driver))
 		return;
 	driver_enter(driver);
+	driver_tend_budget(driver);
 	driver_drop_sessionless(driver);
 	driver_update_clients(driver);
 	driver_warn_of_slow_disk(driver);
@@ -303,7 +284,7 @@ static void run_turn(struct loop_hook *hook)
 	undo_log_serve(driver->undo_log, replica_tree(driver->replica));
 	driver_share_history(driver);
 	driver_look_for_room(driver);
-	tend_heap(driver);
+	driver_tend_heap(driver);
 	driver_repeat_moves(driver);
 	if (driver->state == DRIVER_STOPPING)
 		finish_stop(driver);
@@ -378,6 +359,7 @@ static int start(struct driver *driver, struct error *ret_error)
 	events_note_start(&driver->measures->events, driver->measures->started_ms);
 	driver->wrong_tree->is_flagged = wrong_tree_is_flagged(driver->config->data_dir);
 	store_start(driver->store);
+	driver_begin_budget(driver);
 	replica_start(driver->replica, driver->measures->started_ms, msec_wall());
 	driver_pump(driver);
 	return driver->state == DRIVER_FAILED
@@ -404,13 +386,14 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.past = &whole->past,
 		.sasl = &whole->sasl,
 		.memory = &whole->memory,
+		.budget = &whole->budget,
 		.ports = &whole->ports,
 		.feeds = &whole->feeds,
 		.peers = &whole->peers,
 		.gather = &whole->gather,
 	};
 	driver->disk->intake = true;
-	heap_trim_init(&whole->trim);
+	heap_trim_init(&driver->budget->trim);
 	whole_of(driver)->due_ms = INT64_MAX;
 	driver->data_path = data_dir_databases(config->data_dir);
 	driver->log_path = data_dir_databases(config->data_log_dir);
@@ -425,7 +408,6 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 	driver->metrics->counts_namespaces = config->http.has_namespace_metrics;
 	driver->measures->tree_wall_ms = -1;
 	conn_budget_init(&driver->memory->budget);
-	driver->memory->size_max = memory_limit_for_clients(config->client_memory_mib_max);
 	clients_init(&driver->ports->clients, config->max_client_cnxns, config->max_cnxns);
 	conn_pool_init(&driver->ports->pool, 0);
 	driver_init_limits(driver, &driver->ports->clients);
@@ -501,7 +483,7 @@ static void release(struct driver *driver)
 		replica_free(driver->replica);
 	else
 		replica_leave_to_exit(driver->replica);
-	heap_trim_release(&whole_of(driver)->trim);
+	heap_trim_release(&driver->budget->trim);
 	undo_log_free(driver->undo_log);
 	metrics_free(driver->metrics);
 	conn_budget_release(&driver->memory->budget);

@@ -151,6 +151,7 @@ static void examine(struct driver_checkup *checkup)
 		ensemble_add_warning(&result, bytes_of_text("members_copy"),
 				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
+	result.capacity = driver->plan.capacity;
 	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)
 		add_settings(&result, driver->config, zab);

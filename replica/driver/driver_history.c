@@ -40,7 +40,7 @@ struct undo_log *driver_open_undo_log(struct driver *driver)
 		.mode = mode_of_store(driver),
 		.retain_ms = config->retain_ms,
 		.size_max = config->size_max > 0 ? (uint64_t)config->size_max : 0,
-		.memory_size = memory_limit_of_process(),
+		.memory_size = memory_limit_of_process(driver->config->memory_mib_max),
 		.notify = wake_loop,
 		.data = driver,
 	};

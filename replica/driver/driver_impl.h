@@ -51,6 +51,7 @@ struct driver {
 	msec_t history_share_at_ms;
 	struct replica *replica;
 	struct metrics *metrics;
+	struct budget_plan plan; /* These limits on memory apply now. */
 	struct tls_setup tls;
 	char *data_path; /* This directory holds the tree's database. */
 	char *log_path;  /* This directory holds the log's databases. */
@@ -74,6 +75,7 @@ struct driver {
 	struct driver_past *past;
 	struct driver_sasl *sasl;
 	struct driver_memory *memory;
+	struct driver_budget *budget;
 	struct driver_ports *ports;
 	struct driver_feeds *feeds;
 	struct driver_peers *peers;

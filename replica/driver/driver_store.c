@@ -47,6 +47,8 @@ enum {
 	APPEND_QUEUE_SIZE = 64 << 20,
 	/* Changes of the tree that wait for a write-out, at which a leader has to wait. */
 	CHANGES_SIZE_MAX = 64 << 20,
+	/* A transaction in memory takes this much besides its bytes. */
+	KEPT_TXN_SIZE = 64,
 	/* The epochs are checkpointed so long after their last write, or after so many writes. */
 	EPOCHS_CHECKPOINT_MS = 5000,
 	EPOCH_WRITES_MAX = 16,
@@ -170,11 +172,34 @@ void driver_checkpoint_epochs(struct driver *driver)
 	store_checkpoint_epochs(driver->store);
 }
 
+/* The core keeps each transaction until the tree's database has it. */
+static uint64_t waiting_size(const struct driver *driver)
+{
+	const struct store_lag lag = store_lag(driver->store);
+
+	return lag.size + lag.count * KEPT_TXN_SIZE + store_queue_size(driver->store) +
+	       store_writeouts_size(driver->store);
+}
+
+static bool is_memory_low(const struct driver *driver)
+{
+	return driver->plan.disk_size_max != SIZE_MAX &&
+	       waiting_size(driver) >= driver->plan.disk_size_max / 2;
+}
+
+/* A wait helps only while the disk has work. Otherwise the transactions need their commits. */
+static bool must_wait_for_memory(const struct driver *driver)
+{
+	return is_memory_low(driver) && waiting_size(driver) >= driver->plan.disk_size_max &&
+	       (store_is_writing_tree(driver->store) || store_queue_size(driver->store) > 0);
+}
+
 /* New transactions wait while the disk is behind: restarts stay short, and memory bounded. */
 void driver_update_intake(struct driver *driver, bool is_paused)
 {
 	bool is_admitted = pace_admits(&driver->disk->pace, loop_now_ms(driver->loop),
-				       pace_lag(store_lag(driver->store)));
+				       pace_lag(store_lag(driver->store))) &&
+			   !must_wait_for_memory(driver);
 	bool intake = driver->state == DRIVER_SERVING && is_admitted && !is_paused &&
 		      store_queue_size(driver->store) < APPEND_QUEUE_SIZE;
 
@@ -203,7 +228,7 @@ msec_t driver_intake_due_ms(const struct driver *driver)
 static bool is_tree_far_behind(const struct driver *driver)
 {
 	return !store_is_writing_tree(driver->store) &&
-	       pace_lag(store_lag(driver->store)) >= WRITEOUT_LAG;
+	       (pace_lag(store_lag(driver->store)) >= WRITEOUT_LAG || is_memory_low(driver));
 }
 
 static msec_t due_by_time_ms(const struct driver *driver)
@@ -253,7 +278,7 @@ static bool can_wait_for_history(struct driver *driver)
 	if (driver->disk->is_awaited || store_repair_phase(driver->store) != STORE_REPAIR_NONE)
 		return false;
 	return replica_tree(driver->replica) && pace_lag(store_lag(driver->store)) < WRITEOUT_LAG &&
-	       driver->disk->handed_count <= WAITING_COUNT_MAX;
+	       driver->disk->handed_count <= WAITING_COUNT_MAX && !is_memory_low(driver);
 }
 
 void driver_write_tree(struct driver *driver)
@@ -317,6 +342,8 @@ bool driver_store_has_room(struct driver *driver)
 		return false;
 	if (driver->disk->staging == DRIVER_STAGING_ROWS)
 		return store_can_stage(driver->store);
+	if (must_wait_for_memory(driver))
+		return false;
 	/* A learner that catches up holds in memory whatever its tree's database lacks. */
 	if (!replica_server(driver->replica) && store_is_writing_tree(driver->store) &&
 	    pace_lag(store_lag(driver->store)) >= PACE_LAG_MAX)

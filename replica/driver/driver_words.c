@@ -27,6 +27,8 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.version = fourletter_version(),
 		.proposals = driver->measures->proposals,
 		.connection_count = driver->ports->clients.count,
+		.tree_memory_size = replica_memory_use(driver->replica).tree_size,
+		.tree_memory_size_max = driver->plan.capacity.bulk_size_max,
 		.client_memory_size = driver_memory_size(driver),
 		.client_memory_size_max = driver->memory->size_max,
 		.client_descriptor_count = driver->ports->pool.kept_count,

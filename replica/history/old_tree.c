@@ -12,7 +12,8 @@ enum {
 
 static uint64_t size_of(const struct tree *tree)
 {
-	return (uint64_t)tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree);
+	return (uint64_t)tree_znode_count(tree) * ZNODE_SIZE + tree_data_size(tree) +
+	       tree_acls_footprint(tree);
 }
 
 static bool check_size(const struct undo_log_old_tree *old, const struct tree *before,

@@ -162,7 +162,7 @@ static void update_credit(struct undo_log *undo_log, size_t tree_size, size_t cr
 static bool is_overfull(const struct undo_log *undo_log)
 {
 	bool is_tight = undo_log->tree_size + undo_log->credit_size > undo_log->old.memory_size / 2;
-	size_t extra_size = undo_log->queue_size_max / (is_tight ? TIGHT_SHARE : 1);
+	size_t extra_size = undo_log->queue_size_ceiling / (is_tight ? TIGHT_SHARE : 1);
 
 	return undo_log->queue_size > undo_log->queue_size_max &&
 	       undo_log->queue_size > undo_log->credit_size + extra_size;
@@ -627,6 +627,16 @@ void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree)
 	tend_queue(undo_log, tree);
 }
 
+void undo_log_limit_queue(struct undo_log *undo_log, size_t size_max)
+{
+	if (!undo_log)
+		return;
+	lock(undo_log);
+	undo_log->queue_size_max =
+		size_max < undo_log->queue_size_ceiling ? size_max : undo_log->queue_size_ceiling;
+	unlock(undo_log);
+}
+
 size_t undo_log_held_size(const struct undo_log *undo_log)
 {
 	if (!undo_log)
@@ -730,6 +740,7 @@ struct undo_log *undo_log_new(const struct undo_log_options *options)
 	undo_log->queue_size_max = (size_t)clamp(size_max, QUEUE_SIZE_MIN, QUEUE_SIZE_MAX);
 	if (undo_log->queue_size_max > options->memory_size / QUEUE_MEMORY_SHARE)
 		undo_log->queue_size_max = options->memory_size / QUEUE_MEMORY_SHARE;
+	undo_log->queue_size_ceiling = undo_log->queue_size_max;
 	undo_log->old.memory_size = options->memory_size;
 	undo_log->tend_interval_ms = clamp(options->retain_ms / TENDS_PER_RETENTION,
 					   TEND_INTERVAL_MS_MIN, TEND_INTERVAL_MS_MAX);

@@ -17,7 +17,8 @@ struct undo_log {
 	/* These never change. */
 	void (*notify)(void *data);
 	void *data;
-	size_t queue_size_max;
+	size_t queue_size_ceiling;
+	size_t queue_size_max; /* The loop changes it with the lock held. */
 	msec_t tend_interval_ms;
 	pthread_t thread;
 

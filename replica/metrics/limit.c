@@ -66,6 +66,10 @@ static const struct {
 	[LIMIT_QUOTA] =
 		{"quota",
 		 "request refused: it would exceed a hard quota (zkcli setquota, enforceQuota)"},
+	[LIMIT_MEMORY] = {"memory", "request refused: the tree would take more than # MiB of "
+				    "memory (zkcli top, memoryLimitMb)"},
+	[LIMIT_SESSION_MEMORY] = {"session_memory",
+				  "refused: no memory is left for another session (memoryLimitMb)"},
 	[LIMIT_REPLY_SIZE] = {"reply_size",
 			      "closed: the replies and events being prepared do not fit in # bytes "
 			      "(half of clientMemoryLimitMb, up to 1 GiB)"},

@@ -365,6 +365,19 @@ void peers_links_feed_streams(struct peers_links *links)
 
 /* ---- ends ---- */
 
+void peers_links_close_clogged(struct peers_links *links, zab_link_t exempt, size_t size_max)
+{
+	map_for_each (&links->links, at) {
+		struct link *link = map_item(at, struct link, by_id);
+		size_t size = link->is_streaming ? link->behind.size : conn_output_size(link->conn);
+
+		if (link->id != exempt && size > size_max) {
+			refuse(link, "lags by more than this server can keep in memory");
+			return;
+		}
+	}
+}
+
 static void fail_dial(struct peers_links *links, const struct conn *conn, int error);
 
 static void on_closed(struct conn *conn, int error, void *data)

@@ -120,6 +120,9 @@ void peers_links_end_stream(struct peers_links *links, zab_link_t link);
 /* Once a turn: wants_chunk for each stream whose chunks have left. */
 void peers_links_feed_streams(struct peers_links *links);
 
+/* Close one link for which more than size_max bytes wait, if there is any but the exempt one. */
+void peers_links_close_clogged(struct peers_links *links, zab_link_t exempt, size_t size_max);
+
 /* ---- looking at it ---- */
 
 bool peers_links_has(const struct peers_links *links, zab_link_t link);

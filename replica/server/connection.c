@@ -33,8 +33,6 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	(void)snprintf(connection->usage.address, sizeof(connection->usage.address), "%s",
 		       *address ? address : "unknown"); /* any IP address fits */
 	connection->usage.address_size = strlen(connection->usage.address);
-	if (connection->out.size_max > server->config.output_size_max)
-		connection->out.size_max = server->config.output_size_max;
 	connection->unreported_zxid = tree_zxid(server->tree);
 	map_insert(&server->connections.by_id, &connection->by_id,
 		   bytes_of(&connection->id, sizeof(connection->id)));

@@ -137,6 +137,13 @@ void establish_create_session(struct server *server, const struct connection *co
 		forward_create_session(server, connection);
 }
 
+static bool has_memory_for_session(const struct server *server)
+{
+	return server_connections_size(server) <= server->config.connections_size_max &&
+	       (!server->role.proposer ||
+		prep_has_memory_for_session(&server->role.proposer->prep));
+}
+
 static void begin_session(struct server *server, struct connection *connection)
 {
 	session_id_t id = next_session_id(server);
@@ -144,6 +151,10 @@ static void begin_session(struct server *server, struct connection *connection)
 
 	if (server->role.kind == SERVER_READ_ONLY && !is_local) {
 		refuse_session(server, connection);
+		return;
+	}
+	if (!has_memory_for_session(server)) {
+		limiting_close(server, connection, NULL, LIMIT_SESSION_MEMORY, 0);
 		return;
 	}
 	connection_set_session(server, connection, id);

@@ -362,6 +362,16 @@ static bool is_modest(const struct connection *connection, struct bytes frame,
 	       !(request_features(request->opcode, request->body) & ZK_FEATURE(REMOVE_RECURSIVE));
 }
 
+static bool closes_large_session(const struct server *server, const struct connection *connection,
+				 const struct client_request *request)
+{
+	const struct tree_session *session =
+		tree_find_session(server->tree, connection->session_id);
+
+	return request->opcode == ZK_OP_CLOSE_SESSION && session &&
+	       session->ephemerals.count > TREE_FEW_EPHEMERALS;
+}
+
 /* Would looking at it now make a transaction, or send a request, that has to wait? */
 static bool waits_for_intake(const struct server *server, const struct connection *connection,
 			     struct bytes frame)
@@ -377,8 +387,9 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 		return false;
 	if (zk_opcode_is_write(request.opcode) && !server->intake.is_open)
 		return true;
-	return server->role.unapplied_size >= SERVER_UNAPPLIED_SIZE_MAX &&
-	       !is_modest(connection, frame, &request) &&
+	return server->role.unapplied_size >= server->config.unapplied_size_max &&
+	       (!is_modest(connection, frame, &request) ||
+		closes_large_session(server, connection, &request)) &&
 	       (zk_opcode_is_write(request.opcode) ||
 		(request.opcode == ZK_OP_SYNC && server->role.kind == SERVER_LEARNER));
 }
@@ -405,7 +416,7 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 			list_append(&server->intake.writers, &connection->writer);
 		if (server->intake.is_open)
 			limiting_report(server, connection, NULL, LIMIT_WRITES_IN_PROGRESS,
-					SERVER_UNAPPLIED_SIZE_MAX);
+					server->config.unapplied_size_max);
 		connection_pause(server, connection, PAUSE_INTAKE);
 		return true;
 	}

@@ -162,6 +162,13 @@ static bool is_session_id(const struct server *server, session_id_t id)
 	return znode_kind_of(id, tree_extended_types(server->tree)) == ZNODE_EPHEMERAL;
 }
 
+static void refuse_for_memory(struct server *server, const struct zab_request *request,
+			      struct prep_request *prep)
+{
+	limiting_report_forwarded(server, request, &prep->ids, LIMIT_SESSION_MEMORY, 0);
+	proposal_refuse(server, prep, ZK_SYSTEMERROR);
+}
+
 /*
  * The learner has chosen the id. Whoever proposes one that is there already tries to steal it. The
  * transaction has cxid 0, so it would not answer a request with another one.
@@ -183,6 +190,8 @@ static void create_session(struct server *server, zab_link_t link,
 		proposal_refuse(server, prep, ZK_SESSIONEXPIRED);
 	else if (request->cxid != 0)
 		proposal_refuse(server, prep, ZK_BADARGUMENTS);
+	else if (!prep_has_memory_for_session(&server->role.proposer->prep))
+		refuse_for_memory(server, request, prep);
 	else
 		proposal_create_session(server, request->session_id, timeout_ms, link);
 }

@@ -56,6 +56,8 @@ void limiting_report_prepared(const struct server *server, const struct prep *pr
 					 .max = txn_size_max(jute_maxbuffer)},
 		[PREP_LIMIT_ACL_CHECKS] = {.limit = LIMIT_ACL_CHECKS, .max = AUTH_CHECKED_SIZE_MAX},
 		[PREP_LIMIT_QUOTA] = {.limit = LIMIT_QUOTA},
+		[PREP_LIMIT_MEMORY] = {.limit = LIMIT_MEMORY,
+				       .max = (uint64_t)prep->config.capacity.bulk_size_max >> 20},
 	};
 	struct limit_hit hit = hits[prep->limit];
 

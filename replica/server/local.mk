@@ -7,6 +7,7 @@ server_sources = \
 	%D%/authentication.c %D%/authentication.h \
 	%D%/author.c %D%/author.h \
 	%D%/bucket.c %D%/bucket.h \
+	%D%/budget.c %D%/budget.h \
 	%D%/check.c \
 	%D%/commit.c %D%/commit.h \
 	%D%/connection.c %D%/connection.h \
@@ -42,6 +43,7 @@ server_sources = \
 	%D%/replica_hold.c \
 	%D%/replica_impl.h \
 	%D%/replica_link.c \
+	%D%/replica_memory.c \
 	%D%/replica_prefetch.c \
 	%D%/replica_snapshot.c \
 	%D%/reply.c %D%/reply.h \

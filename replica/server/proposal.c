@@ -8,12 +8,15 @@
 #include "replica/server/usage.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
 enum { TXN_BUFFER_SIZE_KEPT = 64 * 1024 };
 /* The expiry of a session without ephemerals costs about as much as so many deletes. */
 enum { SESSION_WORK = 4 };
+/* If a proposal changes many znodes, each adds this much to its size. */
+enum { CHANGE_SIZE = 128, FREE_CHANGE_COUNT = 8 };
 
 void proposal_begin_role(struct server *server)
 {
@@ -28,6 +31,7 @@ void proposal_begin_role(struct server *server)
 		.server_id = server->config.server_id,
 		.never_used_max_ms = server->config.never_used_max_ms,
 		.enforce_quota = server->config.enforce_quota,
+		.capacity = server->config.capacity,
 		.reconfigure = server->config.reconfigure,
 		.reconfigure_data = server->config.reconfigure_data,
 	};
@@ -59,6 +63,7 @@ void proposal_end_role(struct server *server)
 void proposal_forget(struct server *server, struct proposal *proposal)
 {
 	server->role.unapplied_size -= proposal->size;
+	server->role.proposer->prep.proposed_size -= proposal->growth_size;
 	server->role.proposer->expiry_work -= proposal->expiry_work;
 	list_remove(&proposal->link);
 	blob_unref(proposal->txn);
@@ -79,6 +84,8 @@ static void propose(struct server *server, size_t walked_size)
 	proposal->is_awaited = false;
 	proposal->size = proposal->txn->size + walked_size;
 	server->role.unapplied_size += proposal->size;
+	proposal->growth_size = number_max(proposer->prep.overlay.growth.size, 0);
+	proposer->prep.proposed_size += proposal->growth_size;
 	list_append(&proposer->proposals, &proposal->link);
 	append.zxid = proposal->zxid;
 	append.txn = proposal->txn;
@@ -106,6 +113,7 @@ void proposal_refuse(struct server *server, struct prep_request *request, enum z
 bool proposal_make(struct server *server, struct prep_request *request)
 {
 	struct proposer *proposer = server->role.proposer;
+	size_t entry_count = proposer->prep.overlay.entries.count;
 
 	place(server, request);
 	if (prep_request(&proposer->prep, request, &proposer->txn))
@@ -116,7 +124,9 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	if (proposer->authors)
 		authors_sign(proposer->authors, request,
 			     txn_size_max(server->config.jute_maxbuffer), &proposer->txn);
-	propose(server, proposer->prep.walked_size);
+	entry_count = proposer->prep.overlay.entries.count - entry_count;
+	propose(server, proposer->prep.walked_size +
+				(entry_count > FREE_CHANGE_COUNT ? entry_count * CHANGE_SIZE : 0));
 	return true;
 }
 

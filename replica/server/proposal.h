@@ -15,6 +15,7 @@ struct proposal {
 	zxid_t zxid;
 	struct blob *txn;
 	size_t size; /* It counts with this size in unapplied_size, which also bounds walks. */
+	int64_t growth_size;  /* This is its part of the prep's proposed_size. */
 	uint32_t expiry_work; /* This is its part of the proposer's expiry_work. */
 	bool is_awaited;      /* by a learner's sync */
 };

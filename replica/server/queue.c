@@ -105,5 +105,6 @@ bool queue_takes_requests(const struct server *server)
 
 bool queue_takes_writes(const struct server *server)
 {
-	return server->intake.is_open && server->role.unapplied_size < SERVER_UNAPPLIED_SIZE_MAX;
+	return server->intake.is_open &&
+	       server->role.unapplied_size < server->config.unapplied_size_max;
 }

@@ -285,6 +285,13 @@ void recall_log_init(struct recall_log *log, bool has_local_sessions, zxid_t zxi
 	buf_init(&log->body, SIZE_MAX);
 }
 
+void recall_log_limit(struct recall_log *log, size_t size_max)
+{
+	log->size_max = size_max < RECALL_LOG_SIZE_MAX ? size_max : RECALL_LOG_SIZE_MAX;
+	if (log->size > log->size_max)
+		shrink(log);
+}
+
 void recall_log_reset(struct recall_log *log, zxid_t zxid)
 {
 	map_for_each (&log->sessions, at)

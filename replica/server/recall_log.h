@@ -40,6 +40,8 @@ enum { RECALL_LOG_SIZE_MAX = 32 << 20 };
 /* The next transaction that it is given is the one after zxid. */
 void recall_log_init(struct recall_log *log, bool has_local_sessions, zxid_t zxid);
 void recall_log_release(struct recall_log *log);
+/* Set size_max, but not above RECALL_LOG_SIZE_MAX. */
+void recall_log_limit(struct recall_log *log, size_t size_max);
 /* Transactions up to zxid were missed: forget everything, and continue after zxid. */
 void recall_log_reset(struct recall_log *log, zxid_t zxid);
 

@@ -210,6 +210,10 @@ void replica_get_ensemble(const struct replica *replica, struct ensemble_view *r
 /* What that view says of this server's history of changes. It causes no action. */
 void replica_set_history(struct replica *replica, const struct ensemble_history *history);
 void replica_set_checkup(struct replica *replica, const struct ensemble_checkup *checkup);
+
+/* These two are no events. The use excludes the driver's buffers and history. */
+struct budget_use replica_memory_use(const struct replica *replica);
+void replica_limit_memory(struct replica *replica, struct budget_plan plan);
 /* Whether enforced authentication lets that connection ask for anything, without a login. */
 bool replica_client_is_admitted(const struct replica *replica, connection_id_t connection);
 

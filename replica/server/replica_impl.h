@@ -17,6 +17,7 @@
  *	replica_clients.c   connections, whether there is a server or not
  *	replica_hold.c      whether the server survives an election
  *	replica_failover.c  the summary of a failover, for the operator
+ *	replica_memory.c    the use and the limits of the memory budget
  *	replica_link.c      bytes of peers: packets
  *	replica_snapshot.c  bytes of peers: the stream behind SNAP; the tree that goes and comes
  */

@@ -6,6 +6,7 @@
 #include <errno.h>
 
 #include "replica/server/replica_impl.h"
+#include "replica/tree/footprint.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -98,6 +99,8 @@ size_t replica_snapshot_bytes(struct replica *replica, struct bytes bytes)
 		zab_snapshot_received(replica->zab, link, false);
 		return given;
 	}
+	/* A few large znodes may replace many small ones. */
+	replica_free_deferred(replica, consumed / FOOTPRINT_ZNODE);
 	if (snapshot_reader_is_done(&replica->reader)) {
 		replica_end_stream(replica);
 		tree_set_zxid(replica->tree, replica->receiving_zxid);

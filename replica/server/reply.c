@@ -10,10 +10,21 @@
 
 enum { FRAME_LENGTH_SIZE = 4, LONG_OUTPUT_SIZE = 1 << 20 };
 
+/* The memory budget changes the limit, but a buffer keeps the memory that it has. */
+static void follow_limit(const struct server *server, struct buf *out)
+{
+	size_t size_max = server->config.output_size_max;
+
+	if (size_max > CONNECTION_OUTPUT_SIZE_MAX)
+		size_max = CONNECTION_OUTPUT_SIZE_MAX;
+	out->size_max = size_max > out->capacity ? size_max : out->capacity;
+}
+
 struct buf *reply_begin_bare(struct server *server, struct connection *connection)
 {
 	struct buf *out = &connection->out;
 
+	follow_limit(server, out);
 	ASSERT(connection->state != CONNECTION_CLOSED);
 	if (!list_is_linked(&connection->outgoing))
 		action_send_output(server, connection);

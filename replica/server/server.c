@@ -42,6 +42,8 @@ void server_config_init(struct server_config *config)
 		.large_requests_size_max = LARGE_REQUESTS_SIZE_MAX_DEFAULT,
 		.output_size_max = CONNECTION_OUTPUT_SIZE_MAX,
 		.memory_size_max = SIZE_MAX,
+		.connections_size_max = SIZE_MAX,
+		.unapplied_size_max = SERVER_UNAPPLIED_SIZE_MAX,
 		.new_session_cost = 1,
 		.resumed_session_cost = 1,
 		.digest_enabled = true,
@@ -329,4 +331,22 @@ void server_revalidated(struct server *server, session_id_t session_id, bool is_
 		return;
 	establish_revalidated(server, connection, is_valid);
 	intake_drain(server, connection);
+}
+
+void server_config_limit_memory(struct server_config *config, const struct budget_plan *plan)
+{
+	config->memory_size_max = plan->clients_size_max;
+	config->output_size_max = plan->clients_size_max / 2;
+	config->connections_size_max = plan->connections_size_max;
+	config->unapplied_size_max = plan->unapplied_size_max < SERVER_UNAPPLIED_SIZE_MAX
+					     ? plan->unapplied_size_max
+					     : SERVER_UNAPPLIED_SIZE_MAX;
+	config->capacity = plan->capacity;
+}
+
+void server_limit_memory(struct server *server, const struct budget_plan *plan)
+{
+	server_config_limit_memory(&server->config, plan);
+	if (server->role.proposer)
+		prep_set_capacity(&server->role.proposer->prep, plan->capacity);
 }

@@ -8,6 +8,7 @@
 #include "replica/metrics/metrics.h"
 #include "replica/quorum/packet.h"
 #include "replica/server/bucket.h"
+#include "replica/server/budget.h"
 #include "replica/server/recall_log.h"
 #include "replica/tree/auth.h"
 #include "replica/tree/prep.h"
@@ -90,7 +91,11 @@ struct server_config {
 	int32_t large_requests_size_max; /* of all large ones that are in process */
 	size_t output_size_max; /* One event may copy this much into the outputs of all connections.
 				 */
-	size_t memory_size_max; /* It is clientMemoryLimitMb, in bytes. */
+	size_t memory_size_max; /* It is at most clientMemoryLimitMb, in bytes. */
+	/* The memory budget sets these, and the two before them (budget.h). */
+	size_t connections_size_max;
+	size_t unapplied_size_max;
+	struct ensemble_capacity capacity;
 	struct bucket_config connects; /* connection_throttle_* */
 	int32_t new_session_cost;      /* in tokens */
 	int32_t resumed_session_cost;
@@ -486,6 +491,10 @@ void server_reset_connection_stats(struct server *server); /* crst */
 /* Return the memory of the requests, ids and watches of all connections, or of one. */
 size_t server_memory_size(const struct server *server);
 size_t server_connection_memory_size(const struct server *server, connection_id_t connection);
+/* Return about how much all connections and local sessions take while they are idle. */
+size_t server_connections_size(const struct server *server);
+void server_config_limit_memory(struct server_config *config, const struct budget_plan *plan);
+void server_limit_memory(struct server *server, const struct budget_plan *plan);
 
 /*
  * Up to which all is applied. An epoch without a transaction begins above the tree's zxid, and so

@@ -1,6 +1,7 @@
 /* What an operator sees of a server: its statistics, sessions and watches. */
 #include "replica/server/learners.h"
 #include "replica/server/usage.h"
+#include "replica/tree/footprint.h"
 
 void server_get_stats(const struct server *server, struct server_stats *ret_stats)
 {
@@ -61,6 +62,12 @@ void server_reset_connection_stats(struct server *server)
 size_t server_memory_size(const struct server *server)
 {
 	return server->connections.size + server->watches.size;
+}
+
+size_t server_connections_size(const struct server *server)
+{
+	return server->connections.by_id.count * FOOTPRINT_CONNECTION +
+	       server->local_session_count * FOOTPRINT_SESSION;
 }
 
 size_t server_connection_memory_size(const struct server *server, connection_id_t id)

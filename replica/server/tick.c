@@ -69,7 +69,7 @@ static bool may_expire(const struct server *server)
 	const struct proposer *proposer = server->role.proposer;
 
 	return server->intake.is_open && (!proposer || proposer->expiry_work < EXPIRY_WORK_MAX) &&
-	       server->role.unapplied_size < 2 * (size_t)SERVER_UNAPPLIED_SIZE_MAX;
+	       server->role.unapplied_size < 2 * server->config.unapplied_size_max;
 }
 
 static void expire_sessions(struct server *server)

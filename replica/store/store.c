@@ -507,6 +507,7 @@ static void tell_tree(struct store *store, struct store_writeout *written)
 	store->state.tree_zxid = written->zxid;
 	store->state.tree_digest = written->digest;
 	store->writeout_count--;
+	store->writeouts_size -= store_writeout_size(written);
 	store_lag_pass(&store->lag, written->zxid);
 	if (store->events.tree_took)
 		store->events.tree_took(written->took_us, store->data);
@@ -649,6 +650,11 @@ struct store_lag store_lag(const struct store *store)
 	return lag;
 }
 
+size_t store_writeouts_size(const struct store *store)
+{
+	return store->writeouts_size;
+}
+
 bool store_is_writing_tree(const struct store *store)
 {
 	return store->writeout_count > 0;
@@ -675,6 +681,7 @@ void store_write_tree(struct store *store, struct store_writeout *writeout)
 	ASSERT(writeout->zxid >= store->handed_zxid && writeout->zxid <= store->appended_zxid);
 	store->handed_zxid = writeout->zxid;
 	store->writeout_count++;
+	store->writeouts_size += store_writeout_size(writeout);
 	list_append(&store->early_writeouts, &writeout->link);
 	release_writeouts(store);
 }

@@ -337,6 +337,8 @@ void store_writeout_add(void *writeout, const struct tree_change *change);
  * never while a generation is staged, a chore waits (store_chore.h) or a repair runs.
  */
 bool store_is_writing_tree(const struct store *store);
+/* Return the memory of the write-outs that are not written yet. */
+size_t store_writeouts_size(const struct store *store);
 bool store_can_write_tree(const struct store *store);
 /* Return whether the oldest of them still waits for the log. */
 bool store_tree_awaits_log(const struct store *store);

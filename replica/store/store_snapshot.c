@@ -156,7 +156,9 @@ static int write_row(const struct tree_row *row, void *data)
 		path_set_add(&snapshot->put_off, row->path);
 		return -ENOENT;
 	}
-	path_set_add(&snapshot->written, row->path);
+	/* Most znodes never had a child. If the Stat is wrong about that, the child is put off. */
+	if (row->stat.cversion != 0 || row->stat.pzxid != row->stat.czxid)
+		path_set_add(&snapshot->written, row->path);
 	snapshot_writer_row(&snapshot->writer, &snapshot->filling, row);
 	return put_if_full(snapshot);
 }

@@ -137,6 +137,7 @@ struct store {
 	int64_t gather_due_us; /* when what waits for company is committed; INT64_MAX: none does */
 	int64_t slowest_us;    /* of the commits that were told since it was asked for */
 	size_t writeout_count; /* handed over, and not yet told to be durable */
+	size_t writeouts_size; /* They take this much memory. */
 	struct list early_writeouts; /* These wait for the log, oldest first. */
 	zxid_t handed_zxid;          /* the last one's, or the tree's */
 	bool has_told_failure;

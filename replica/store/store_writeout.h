@@ -37,6 +37,12 @@ struct store_writeout {
 	struct buf bytes; /* paths, ACLs and small data */
 };
 
+/* Return its memory, without the values that it shares with the tree. */
+static inline size_t store_writeout_size(const struct store_writeout *writeout)
+{
+	return writeout->capacity * sizeof(*writeout->changes) + writeout->bytes.capacity;
+}
+
 /* A change's row but for its ACLs, and those as the column has them; valid as long as the
  * write-out.
  */

@@ -102,6 +102,8 @@ static void run_slice(struct heap_trim *trim, msec_t now_ms, size_t used_size)
 		trim->block_size = BLOCK_SIZE_MAX;
 		trim->peak_size = used_size;
 	}
+	if (trim->must_not_grow)
+		trim->block_size = 0;
 	if (trim->block_size > 0)
 		take_blocks(trim);
 	else
@@ -135,6 +137,12 @@ void heap_trim_step(struct heap_trim *trim, msec_t now_ms, size_t used_size)
 	else if (trim->has_small_pages && trim->due_ms == INT64_MAX &&
 		 used_size > (size_t)(heap_end() - trim->heap_begin) / 4 * 3)
 		set_small_pages(trim, false);
+}
+
+void heap_trim_request(struct heap_trim *trim, msec_t now_ms)
+{
+	if (has_heap)
+		trim->due_ms = msec_min(trim->due_ms, now_ms);
 }
 
 void heap_trim_init(struct heap_trim *trim)

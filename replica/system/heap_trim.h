@@ -17,6 +17,8 @@ struct heap_trim {
 	char *heap_begin;
 	size_t peak_size; /* of the data in use, since the last pass */
 	msec_t due_ms;    /* of the next slice; INT64_MAX: none is planned */
+	/* A pass makes the heap longer for a moment. The owner sets this if a limit may forbid that. */
+	bool must_not_grow;
 	bool has_second_pass;
 	bool has_small_pages; /* huge pages were switched off for the heap */
 	/* The pass that is running. */
@@ -31,5 +33,8 @@ void heap_trim_release(struct heap_trim *trim);
 
 /* Call it once a turn, and at due_ms. used_size is an estimate of the data in use, in bytes. */
 void heap_trim_step(struct heap_trim *trim, msec_t now_ms, size_t used_size);
+
+/* Run a pass now, although the data has not shrunk. */
+void heap_trim_request(struct heap_trim *trim, msec_t now_ms);
 
 #endif

@@ -1,11 +1,13 @@
 #include "replica/system/memory.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <stdint.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 #include "replica/store/store.h"
+#include "replica/system/memory_limit.h"
 
 enum {
 	/*
@@ -17,7 +19,26 @@ enum {
 	MAPPED_SIZE = 4 << 20,
 	/* The heap grows by several huge pages, which are asked for before they are touched. */
 	GROWTH_SIZE = 8 << 20,
+	SMALL_STACK_SIZE = 1 << 20,
 };
+
+#ifdef __GLIBC__
+/* A resource limit also counts the untouched parts of each thread's stack and heap. */
+static void save_address_space(void)
+{
+	const struct memory_limits limits = memory_limit_find();
+	pthread_attr_t small;
+
+	if (!memory_limit_is_virtual(&limits))
+		return;
+	/* After a failure, the default stays. */
+	(void)mallopt(M_ARENA_MAX, 1);
+	(void)pthread_attr_init(&small);
+	(void)pthread_attr_setstacksize(&small, SMALL_STACK_SIZE);
+	(void)pthread_setattr_default_np(&small);
+	(void)pthread_attr_destroy(&small);
+}
+#endif
 
 /* None of the calls can fail. */
 void memory_tune(void)
@@ -28,6 +49,7 @@ void memory_tune(void)
 	(void)mallopt(M_TOP_PAD, GROWTH_SIZE);
 	/* Fast bins put off the merging of freed blocks, and then merge millions in one call. */
 	(void)mallopt(M_MXFAST, 0);
+	save_address_space();
 #endif
 	store_tune_memory();
 }

@@ -81,18 +81,51 @@ static uint64_t resource_limit(int resource)
 										   : UINT64_MAX;
 }
 
-size_t memory_limit_of_process(void)
+struct memory_limits memory_limit_find(void)
 {
 	uint64_t size = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
 
-	size = lower(size, memory_limit_of_cgroups("/proc/self/cgroup", "/sys/fs/cgroup"));
-	size = lower(size, lower(resource_limit(RLIMIT_AS), resource_limit(RLIMIT_DATA)));
-	return (size_t)lower(size, SIZE_MAX);
+	return (struct memory_limits){
+		.resident_size =
+			lower(size, memory_limit_of_cgroups("/proc/self/cgroup", "/sys/fs/cgroup")),
+		.data_size = resource_limit(RLIMIT_DATA),
+		.address_size = resource_limit(RLIMIT_AS),
+	};
 }
 
-size_t memory_limit_for_clients(int configured_mib)
+static uint64_t left_of(uint64_t limit, uint64_t page_count)
+{
+	return limit - lower(limit, page_count * (uint64_t)sysconf(_SC_PAGESIZE));
+}
+
+int64_t memory_limit_headroom(const struct memory_limits *limits)
+{
+	unsigned long long mapped, resident, cached, data;
+	FILE *file = fopen("/proc/self/statm", "re");
+	uint64_t size = INT64_MAX;
+
+	if (!file)
+		return INT64_MAX;
+	if (fscanf(file, "%llu %llu %llu %*u %*u %llu", &mapped, &resident, &cached, &data) == 4) {
+		size = lower(size, left_of(limits->resident_size, resident - cached));
+		size = lower(size, left_of(limits->data_size, data));
+		size = lower(size, left_of(limits->address_size, mapped));
+	}
+	(void)fclose(file); /* it was only read */
+	return (int64_t)size;
+}
+
+size_t memory_limit_of_process(int configured_mib)
+{
+	struct memory_limits limits = memory_limit_find();
+	uint64_t size = lower(limits.resident_size, lower(limits.data_size, limits.address_size));
+
+	return (size_t)lower(configured_mib > 0 ? (uint64_t)configured_mib << 20 : size, SIZE_MAX);
+}
+
+size_t memory_limit_for_clients(int configured_mib, size_t process_size)
 {
 	if (configured_mib > 0)
 		return (size_t)lower((uint64_t)configured_mib << 20, SIZE_MAX);
-	return memory_limit_of_process() / CLIENTS_SHARE;
+	return process_size / CLIENTS_SHARE;
 }

@@ -52,6 +52,7 @@ struct acl_list *acl_cache_get(struct acl_cache *cache, const struct zk_acls *ac
 	if (entry)
 		return cache->recent = acl_list_ref(map_item(entry, struct acl_list, entry));
 	cache->recent = list_new(acls);
+	cache->size += cache->recent->size;
 	map_insert(&cache->lists, &cache->recent->entry,
 		   bytes_of(cache->recent->encoded, cache->recent->size));
 	return cache->recent;
@@ -63,6 +64,7 @@ void acl_cache_put(struct acl_cache *cache, struct acl_list *list)
 	if (--list->refs > 0)
 		return;
 	map_remove(&cache->lists, &list->entry);
+	cache->size -= list->size;
 	if (cache->recent == list)
 		cache->recent = NULL;
 	free(list);

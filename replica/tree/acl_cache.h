@@ -20,6 +20,7 @@ struct acl_list {
 
 struct acl_cache {
 	struct map lists;
+	size_t size;             /* All lists together have so many encoded bytes. */
 	struct acl_list *recent; /* the last one that was asked for, or NULL */
 };
 

@@ -75,6 +75,12 @@ static void drop_slot(struct changes *changes, struct change_slot *slot)
 		changes->count--;
 }
 
+/* A write-out copies the ACL of each znode. ROW_SIZE covers a short one. */
+static uint32_t long_acl_size(const struct znode *znode)
+{
+	return znode->acls->size > ROW_SIZE ? znode->acls->size : 0;
+}
+
 void changes_note_znode(struct changes *changes, struct znode *znode)
 {
 	struct change_slot *slot;
@@ -87,7 +93,9 @@ void changes_note_znode(struct changes *changes, struct znode *znode)
 		slot->type = SLOT_ZNODE;
 		slot->znode = znode;
 	}
-	set_size(changes, slot, ROW_SIZE + (uint32_t)znode_path_size(znode) + znode->data_size);
+	set_size(changes, slot,
+		 ROW_SIZE + (uint32_t)znode_path_size(znode) + znode->data_size +
+			 long_acl_size(znode));
 }
 
 static char *dup_path(const struct znode *znode)

@@ -8,6 +8,8 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/apply.c %D%/apply.h \
 	%D%/auth.c %D%/auth.h \
 	%D%/changes.c %D%/changes.h \
+	%D%/footprint.h \
+	%D%/growth.c %D%/growth.h \
 	%D%/overlay.c %D%/overlay.h \
 	%D%/prefetch.c %D%/prefetch.h \
 	%D%/prep.c %D%/prep.h \

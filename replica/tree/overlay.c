@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/footprint.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -173,12 +174,34 @@ static void count_ephemeral(struct overlay *overlay, struct overlay_entry *entry
 	list_append(&session->proposed_ephemerals, &entry->by_owner);
 }
 
+static int64_t footprint_of(const struct overlay_entry *entry)
+{
+	const struct overlay_znode *znode = &entry->znode;
+
+	return (int64_t)(footprint_extra(&znode->stat, entry->path_size, znode->data_size) +
+			 znode->data_size);
+}
+
+/* The entry's znode is created, or with sign -1 deleted. */
+static void count_existence(struct overlay *overlay, const struct overlay_entry *entry, int sign)
+{
+	struct bytes path = bytes_of(entry->path, entry->path_size);
+
+	overlay->growth.size += sign * (int64_t)(FOOTPRINT_ZNODE + bytes_size(zk_path_name(path)));
+	if (is_ephemeral(overlay, &entry->znode))
+		overlay->growth.ephemeral_count += sign;
+	else if (entry->znode.stat.ephemeral_owner != ZNODE_OWNER_CONTAINER &&
+		 znode_is_digested(path))
+		overlay->growth.persistent_count += sign;
+}
+
 static void count(struct overlay *overlay, struct overlay_entry *entry, int sign)
 {
 	if (!entry->exists)
 		return;
 	if (is_ephemeral(overlay, &entry->znode))
 		count_ephemeral(overlay, entry, sign);
+	overlay->growth.size += sign * footprint_of(entry);
 	if (!znode_is_digested(bytes_of(entry->path, entry->path_size)))
 		return;
 	if (sign < 0)
@@ -191,9 +214,11 @@ static void move_to(struct overlay *overlay, struct overlay_entry *entry, bool e
 		    const struct overlay_znode *znode)
 {
 	count(overlay, entry, -1);
-	entry->exists = exists;
 	if (exists)
 		entry->znode = *znode;
+	if (exists != entry->exists)
+		count_existence(overlay, entry, exists ? 1 : -1);
+	entry->exists = exists;
 	count(overlay, entry, 1);
 }
 
@@ -292,6 +317,7 @@ void overlay_delete_subtree(struct overlay *overlay, zxid_t zxid, struct bytes p
 
 void overlay_begin(struct overlay *overlay)
 {
+	overlay->growth = (struct growth){0};
 	forget_undos(overlay);
 }
 

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "replica/tree/growth.h"
 #include "replica/tree/session.h"
 #include "replica/tree/tree.h"
 #include "src/base/list.h"
@@ -44,6 +45,7 @@ struct overlay {
 	struct list by_zxid;
 	struct spool spool; /* the entries' memory */
 	uint64_t digest;
+	struct growth growth; /* The znodes have grown by this since overlay_begin. */
 	/* What to undo: the states before each change since overlay_begin. */
 	struct overlay_undo *undos;
 	size_t undo_count;

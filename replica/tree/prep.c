@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "replica/tree/footprint.h"
 #include "replica/tree/prep_impl.h"
 #include "replica/tree/quota.h"
 #include "replica/tree/request.h"
@@ -17,6 +18,7 @@ void prep_init(struct prep *prep, const struct prep_config *config, struct tree 
 {
 	*prep = (struct prep){.config = *config, .tree = tree, .tracker = tracker};
 	overlay_init(&prep->overlay, tree, tracker);
+	prep_set_capacity(prep, config->capacity);
 	buf_init(&prep->path, INT32_MAX); /* a learner may have a larger jute.maxbuffer */
 	buf_init(&prep->acls, txn_size_max(config->jute_maxbuffer));
 	buf_init(&prep->parts, txn_size_max(config->jute_maxbuffer));
@@ -35,6 +37,57 @@ void prep_release(struct prep *prep)
 void prep_applied(struct prep *prep, zxid_t zxid)
 {
 	overlay_applied(&prep->overlay, zxid);
+}
+
+/* ---- memory ---- */
+
+void prep_set_capacity(struct prep *prep, struct ensemble_capacity capacity)
+{
+	int64_t size = (int64_t)tree_footprint(prep->tree) + prep->proposed_size;
+	bool has_changed = capacity.size_max != prep->given_size_max;
+
+	prep->given_size_max = capacity.size_max;
+	if (has_changed || size < prep->floor_size)
+		prep->floor_size = size;
+	prep->config.capacity = growth_allow_locks(capacity, prep->floor_size);
+}
+
+static bool has_memory(const struct prep *prep, enum growth_kind kind, int64_t size)
+{
+	return (int64_t)tree_footprint(prep->tree) + prep->proposed_size + size <=
+	       growth_limit(&prep->config.capacity, kind);
+}
+
+bool prep_has_memory_for_session(const struct prep *prep)
+{
+	return has_memory(prep, GROWTH_SESSION, FOOTPRINT_SESSION);
+}
+
+/* A new ACL enters the tree's cache with the overlay, so the footprint has it already. */
+static int64_t added_acls_size(const struct prep *prep)
+{
+	return (int64_t)tree_acls_footprint(prep->tree) - (int64_t)prep->acls_footprint;
+}
+
+static bool has_grown(const struct prep *prep)
+{
+	return prep->overlay.growth.size + added_acls_size(prep) > 0;
+}
+
+/* Check the net growth of the whole request, which is in the overlay. */
+static enum zk_code check_memory(struct prep *prep, const struct prep_request *request)
+{
+	struct growth growth = prep->overlay.growth;
+	int64_t size = growth.size;
+	const struct session *session;
+
+	if (!has_grown(prep) || has_memory(prep, GROWTH_BULK, size))
+		return ZK_OK;
+	session = session_find(prep->tracker, request->session_id);
+	growth.size += added_acls_size(prep);
+	if (has_memory(prep, growth_kind_of(&growth, session ? session->ephemeral_size : 0), size))
+		return ZK_OK;
+	return prep_refuse_at(prep, PREP_LIMIT_MEMORY, BYTES_NULL, ZK_SYSTEMERROR);
 }
 
 /* ---- reconfig ---- */
@@ -130,8 +183,11 @@ static void put_all_deleted(struct prep *prep, const struct prep_request *reques
 	buf_init(&paths, SIZE_MAX);
 	overlay_visit_ephemerals(&prep->overlay, request->session_id, delete_one, &paths);
 	jute_reader_init(&reader, paths.data, paths.size, paths.size);
-	while (jute_left(&reader) > 0)
+	while (jute_left(&reader) > 0) {
+		overlay_begin(
+			&prep->overlay); /* A close can't fail, so it needs no memory for an undo. */
 		put_ephemeral_deleted(prep, request->zxid, jute_read_ustring(&reader));
+	}
 	buf_release(&paths);
 }
 
@@ -261,6 +317,21 @@ static void take_back(struct prep *prep, int32_t count)
 		prep_append_part(prep, &undone);
 }
 
+/* The multi has count operations, and fails at the first that has enlarged the tree. */
+static void check_memory_of_multi(struct prep *prep, const struct prep_request *request,
+				  int32_t count, int32_t growing_at)
+{
+	struct txn_record record = error_record(check_memory(prep, request));
+
+	if (record.error.err == ZK_OK)
+		return;
+	take_back(prep, growing_at);
+	for (int32_t at = growing_at; at < count; at++) {
+		prep_append_part(prep, &record);
+		record = error_record(ZK_RUNTIMEINCONSISTENCY);
+	}
+}
+
 /*
  * A part that fails takes back those before it, and keeps those behind it from
  * being tried; the multi itself succeeds. But where Java's processor ends in an
@@ -273,7 +344,7 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 	struct request operation;
 	enum zk_code failure = ZK_OK;
 	bool is_raising = false;
-	int32_t count = 0;
+	int32_t count = 0, growing_at = 0;
 
 	if (!request_multi_has_only(request->body, ZK_OPCODE_IN_MULTI))
 		return ZK_MARSHALLINGERROR;
@@ -301,8 +372,12 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 		if (record.type == ZK_OP_CREATE2)
 			record.type = ZK_OP_CREATE;
 		prep_append_part(prep, &record);
+		if (growing_at == count && !has_grown(prep))
+			growing_at++;
 		count++;
 	}
+	if (failure == ZK_OK && !prep->parts.error)
+		check_memory_of_multi(prep, request, count, growing_at);
 	return end_parts(prep, ret_record);
 }
 
@@ -364,12 +439,15 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	prep->has_reason = false;
 	prep->checked_size = prep->walked_size = 0;
 	overlay_begin(&prep->overlay);
+	prep->acls_footprint = tree_acls_footprint(prep->tree);
 	if (request->opcode == ZK_OP_MULTI) {
 		code = prep_multi(prep, request, &record);
 	} else {
 		if (!request_read(request->opcode, request->body, &operation))
 			return -EBADMSG;
 		code = prep_alone(prep, request, &operation, &record);
+		if (code == ZK_OK)
+			code = check_memory(prep, request);
 	}
 	if (code == ZK_OK)
 		encode(prep, request, &record, ret_txn);
@@ -452,6 +530,7 @@ void prep_create_session(struct prep *prep, session_id_t session_id, int32_t tim
 
 	(void)session_track(prep->tracker, session_id, timeout_ms, now_ms); /* it is there now */
 	overlay_begin(&prep->overlay);
+	prep->overlay.growth.size = FOOTPRINT_SESSION;
 	encode(prep, &request, &record, ret_txn);
 	ASSERT(!ret_txn->error);
 }

@@ -48,6 +48,7 @@ struct prep_config {
 	uint8_t server_id;        /* in the top byte of session ids */
 	msec_t never_used_max_ms; /* how long a container without any child yet stays; 0: forever */
 	bool enforce_quota;
+	struct ensemble_capacity capacity;
 	prep_reconfigure_fn *reconfigure; /* NULL: there is no ensemble */
 	void *reconfigure_data;
 };
@@ -58,6 +59,7 @@ enum prep_limit {
 	PREP_LIMIT_TXN_SIZE,
 	PREP_LIMIT_ACL_CHECKS,
 	PREP_LIMIT_QUOTA,
+	PREP_LIMIT_MEMORY,
 };
 
 struct prep {
@@ -72,6 +74,11 @@ struct prep {
 	size_t walked_size;  /* Its recursive removes took as long as writes of this size. */
 	struct buf parts;
 	int32_t part_count;
+	size_t acls_footprint; /* The tree had this before the request. */
+	/* The caller adds overlay.growth.size of each proposal, until it is applied. */
+	int64_t proposed_size;
+	int64_t given_size_max; /* prep_set_capacity was last given this limit. */
+	int64_t floor_size;     /* The tree has not been smaller since that limit was new. */
 	/* A passed soft quota or a refused reconfig, for the log, until somebody empties it. */
 	struct buf warning;
 	/* The last prep_request failed at this limit. The path may be null, or point into its body.
@@ -86,6 +93,8 @@ struct prep {
 void prep_init(struct prep *prep, const struct prep_config *config, struct tree *tree,
 	       struct session_tracker *tracker);
 void prep_release(struct prep *prep);
+/* A tree that exceeds the capacity already still gets a reserve for locks and the cleanup. */
+void prep_set_capacity(struct prep *prep, struct ensemble_capacity capacity);
 
 struct prep_request {
 	session_id_t session_id;
@@ -113,6 +122,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 void prep_refuse(struct prep *prep, const struct prep_request *request, enum zk_code code,
 		 struct buf *ret_txn);
 
+bool prep_has_memory_for_session(const struct prep *prep);
 /* Track the session from now_ms on and propose it. */
 void prep_create_session(struct prep *prep, session_id_t session_id, int32_t timeout_ms,
 			 zxid_t zxid, msec_t now_ms, msec_t time_ms, struct buf *ret_txn);

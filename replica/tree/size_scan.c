@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "replica/tree/footprint.h"
 #include "replica/tree/subtree_walk.h"
 #include "src/base/mem.h"
 
@@ -36,7 +37,9 @@ struct size_scan {
 	struct subtree_walk children;
 	bool is_listing;
 	uint64_t list_size;
-	size_t work; /* of the present step */
+	uint64_t subtree_size;
+	uint64_t branch_size; /* The largest child with children of its own has this footprint. */
+	size_t work;          /* of the present step */
 };
 
 static void free_pass(struct pass *pass)
@@ -103,7 +106,24 @@ static void visit(struct size_scan *scan, const struct znode *znode)
 		return;
 	subtree_walk_init(&scan->children, scan->tree, znode);
 	scan->is_listing = true;
-	scan->list_size = 0;
+	scan->list_size = scan->subtree_size = scan->branch_size = 0;
+}
+
+/* Deeper znodes count with their data and a fixed size, because only those sums are known. */
+static void weigh_child(struct size_scan *scan, const struct znode *child)
+{
+	const struct znode_stat stat = znode_stored_stat(child);
+	uint64_t size = znode_memory_size(child) + FOOTPRINT_INDEX +
+			footprint_extra(&stat, child->name_size, child->data_size) +
+			footprint_of_acls(1, child->acls->size) / child->acls->refs;
+
+	if (child->rest && child->rest->child_count > 0) {
+		size += child->rest->descendant_size +
+			(uint64_t)child->rest->descendant_count * FOOTPRINT_ZNODE;
+		if (size > scan->branch_size)
+			scan->branch_size = size;
+	}
+	scan->subtree_size += size;
 }
 
 static void take_child(struct size_scan *scan)
@@ -113,10 +133,14 @@ static void take_child(struct size_scan *scan)
 	if (child) {
 		subtree_walk_skip_below(&scan->children, child);
 		scan->list_size += NAME_LENGTH_SIZE + child->name_size;
+		weigh_child(scan, child);
 		return;
 	}
 	if (scan->children.top)
 		offer(scan, ZK_LARGEST_LISTS, scan->children.top, scan->list_size);
+	/* If one branch has nearly everything, its name says more than that of its parent. */
+	if (scan->children.top && scan->branch_size < scan->subtree_size / 10 * 9)
+		offer(scan, ZK_LARGEST_SUBTREES, scan->children.top, scan->subtree_size);
 	subtree_walk_release(&scan->children);
 	scan->is_listing = false;
 }

@@ -5,7 +5,7 @@
 #include "src/zk/largest.h"
 
 /*
- * Finds the largest values and lists of children in small steps, between which the tree may change.
+ * Finds the largest values, lists and subtrees in small steps, between which the tree may change.
  * Writes keep no statistics for it. Readers get the result of the last complete pass.
  */
 struct size_scan;

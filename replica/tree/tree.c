@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/footprint.h"
 #include "replica/tree/tree_bound.h"
 #include "replica/tree/tree_digest.h"
 #include "replica/tree/tree_impl.h"
@@ -87,24 +88,30 @@ size_t tree_znode_size_bound(const struct tree *tree)
 static void add_to_sums(struct tree *tree, struct znode *znode)
 {
 	struct znode_stat stat = znode_stored_stat(znode);
+	size_t path_size = znode_path_size(znode);
 
 	znode->digest = znode_digest(znode->content_crc, &stat);
 	if (znode->digested)
 		tree->digest += znode->digest;
 	if (tree->sums_charsets)
 		tree_sum_charsets(tree, znode, 1);
-	tree->data_size += znode_path_size(znode) + znode->data_size;
+	tree->data_size += path_size + znode->data_size;
+	tree->extra_size += footprint_extra(&stat, path_size, znode->data_size);
 	tree->memory_size += znode_memory_size(znode);
 	raise_bound(tree, znode);
 }
 
 static void take_from_sums(struct tree *tree, const struct znode *znode)
 {
+	struct znode_stat stat = znode_stored_stat(znode);
+	size_t path_size = znode_path_size(znode);
+
 	if (znode->digested)
 		tree->digest -= znode->digest;
 	if (tree->sums_charsets)
 		tree_sum_charsets(tree, znode, -1);
-	tree->data_size -= znode_path_size(znode) + znode->data_size;
+	tree->data_size -= path_size + znode->data_size;
+	tree->extra_size -= footprint_extra(&stat, path_size, znode->data_size);
 	tree->memory_size -= znode_memory_size(znode);
 }
 
@@ -412,6 +419,17 @@ uint64_t tree_data_size(const struct tree *tree)
 size_t tree_memory_size(const struct tree *tree)
 {
 	return tree->memory_size;
+}
+
+size_t tree_acls_footprint(const struct tree *tree)
+{
+	return footprint_of_acls(tree->acls.lists.count, tree->acls.size);
+}
+
+size_t tree_footprint(const struct tree *tree)
+{
+	return tree->memory_size + tree->extra_size + tree->index.count * FOOTPRINT_INDEX +
+	       tree_acls_footprint(tree) + tree->sessions.count * FOOTPRINT_SESSION;
 }
 
 const struct znode *tree_next_beside(const struct znode *znode, const struct znode *top)

@@ -98,9 +98,15 @@ bool tree_extended_types(const struct tree *tree);
 
 size_t tree_znode_count(const struct tree *tree);
 size_t tree_ephemeral_count(const struct tree *tree);
+/* Return how many ephemerals all sessions have beyond TREE_FEW_EPHEMERALS each. */
+enum { TREE_FEW_EPHEMERALS = 1000 };
+size_t tree_excess_ephemeral_count(const struct tree *tree);
 uint64_t tree_data_size(const struct tree *tree); /* bytes of all paths and data */
 /* The sum of znode_memory_size over all znodes. */
 size_t tree_memory_size(const struct tree *tree);
+/* Return the footprint of all znodes, ACLs and sessions (footprint.h). */
+size_t tree_footprint(const struct tree *tree);
+size_t tree_acls_footprint(const struct tree *tree);
 
 /*
  * Whether a znode can have that name. This allows more characters than a client may use in a new

@@ -36,7 +36,9 @@ struct tree {
 	uint64_t digest;
 	uint64_t data_size;
 	size_t memory_size;
+	size_t extra_size; /* It is the sum of footprint_extra. */
 	size_t ephemeral_count;
+	size_t excess_ephemeral_count;
 	size_t open_session_count;
 	bool extended_types;
 	struct tree_mark marks[TREE_MARK_COUNT_MAX]; /* a ring */

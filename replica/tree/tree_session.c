@@ -103,6 +103,11 @@ size_t tree_session_count(const struct tree *tree)
 	return tree->open_session_count;
 }
 
+size_t tree_excess_ephemeral_count(const struct tree *tree)
+{
+	return tree->excess_ephemeral_count;
+}
+
 void tree_session_add_ephemeral(struct tree *tree, struct znode *znode)
 {
 	struct tree_session *session = find_or_add(tree, znode_stored_stat(znode).ephemeral_owner);
@@ -114,6 +119,7 @@ void tree_session_add_ephemeral(struct tree *tree, struct znode *znode)
 	map_insert(&session->ephemerals, &ephemeral->entry,
 		   bytes_of(ephemeral->path, bytes_size(path)));
 	session->ephemeral_size += listed_size(znode);
+	tree->excess_ephemeral_count += session->ephemerals.count > TREE_FEW_EPHEMERALS;
 }
 
 void tree_session_remove_ephemeral(struct tree *tree, struct znode *znode)
@@ -124,6 +130,7 @@ void tree_session_remove_ephemeral(struct tree *tree, struct znode *znode)
 	ASSERT(session);
 	entry = map_find(&session->ephemerals, znode_path(znode, &tree->path));
 	ASSERT(entry);
+	tree->excess_ephemeral_count -= session->ephemerals.count > TREE_FEW_EPHEMERALS;
 	map_remove(&session->ephemerals, entry);
 	free(map_item(entry, struct tree_ephemeral, entry));
 	session->ephemeral_size -= listed_size(znode);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "replica/tree/footprint.h"
 #include "replica/tree/tree_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -187,6 +188,7 @@ struct sums {
 	uint64_t digest;
 	uint64_t data_size;
 	size_t memory_size;
+	size_t extra_size;
 	size_t znodes;
 	size_t ephemerals;
 	size_t removables;
@@ -258,6 +260,7 @@ static void check_znode(const struct tree *tree, const struct znode *znode, stru
 		sums->digest += znode->digest;
 	sums->data_size += znode_path_size(znode) + bytes_size(znode_data(znode));
 	sums->memory_size += znode_memory_size(znode);
+	sums->extra_size += footprint_extra(&stat, znode_path_size(znode), znode->data_size);
 	sums->znodes++;
 }
 
@@ -314,6 +317,7 @@ void tree_check(const struct tree *tree)
 	ASSERT(sums.digest == tree->digest);
 	ASSERT(sums.data_size == tree->data_size);
 	ASSERT(sums.memory_size == tree->memory_size);
+	ASSERT(sums.extra_size == tree->extra_size);
 	ASSERT(sums.quotas == tree->quotas.count);
 	ASSERT(sums.ephemerals == tree->ephemeral_count);
 	ASSERT(sums.session_ephemerals == tree->ephemeral_count);

@@ -23,6 +23,7 @@ zab_sources = \
 	%D%/learner.c \
 	%D%/learner_broadcast.c \
 	%D%/master.c \
+	%D%/memory.c %D%/memory.h \
 	%D%/mutation.h \
 	%D%/quorum.c \
 	%D%/reconfig.c \

@@ -163,7 +163,7 @@ void zab_trim(struct zab *zab)
 			    learner->informed < limit)
 				limit = learner->informed;
 		}
-	history_trim(&zab->history, limit, zab->config.history_size_max,
+	history_trim(&zab->history, limit, zab->config.history_size_max - zab->history_cut_size,
 		     zab->config.history_count_max);
 }
 

@@ -285,6 +285,7 @@ struct zab {
 	int64_t appointed;                /* who leads next, without an election; or ZAB_NOBODY */
 	bool is_handed_over;              /* a handover has appointed it */
 	struct slow_disk slow_disk;
+	size_t history_cut_size; /* The memory budget lowers history_size_max by this much. */
 	msec_t now_ms;
 
 	enum zab_standing standing; /* of what is durable */

@@ -90,6 +90,13 @@ groups:
           summary: "The history of {{ $labels.instance }} covers less than a quarter of history.retain."
           description: "zkcli get /zookeeper/at on that server shows why, and zkcli status what the others have."
 
+      - alert: ZkfsMemoryNearlyFull
+        expr: tree_memory_bytes{job="zkfs"} / (tree_memory_limit_bytes{job="zkfs"} > 0) > 0.75
+        labels: {severity: warning}
+        annotations:
+          summary: "The tree of {{ $labels.instance }} takes more than 75 % of the memory that it may use."
+          description: "Run zkcli top, and read 'Out of memory' in zkfsd-operations(7)."
+
       - alert: ZkfsFewFileDescriptors
         expr: >-
           open_file_descriptor_count{job="zkfs"} / max_file_descriptor_count{job="zkfs"} > 0.9

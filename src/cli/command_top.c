@@ -136,10 +136,10 @@ static void print_largest_table(struct buf *out, const struct zk_largest *larges
 		print_name(out, zk_largest_name(row));
 		buf_append_text(out, "\n");
 	}
-	for (size_t i = 0; i < count && zk_largest_warning(table->rows[i].size); i++) {
+	for (size_t i = 0; i < count && zk_largest_warning(kind, table->rows[i].size); i++) {
 		buf_printf(out, "! The %s of ", zk_largest_noun(kind));
 		print_name(out, zk_largest_name(&table->rows[i]));
-		buf_printf(out, " %s.\n", zk_largest_warning(table->rows[i].size));
+		buf_printf(out, " %s.\n", zk_largest_warning(kind, table->rows[i].size));
 	}
 }
 
@@ -153,7 +153,8 @@ static void print_tables(struct buf *out, const struct sum *sum, size_t rows_max
 		return;
 	}
 	for (int kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++)
-		print_largest_table(out, &sum->largest, kind, rows_max);
+		if (kind != ZK_LARGEST_SUBTREES || sum->largest.tables[kind].count > 0)
+			print_largest_table(out, &sum->largest, kind, rows_max);
 }
 
 int command_top(struct shell *shell, const struct arguments *arguments)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "src/zk/code.h"
+#include "src/zk/past.h"
 #include "src/zk/path.h"
 
 static void append_path(struct buf *text, const char *before, struct bytes path)
@@ -94,6 +95,8 @@ void message_of_code(struct buf *text, int32_t code, struct bytes path)
 		append_path(text, results[at].sentence, path);
 	else
 		message_of_exception(text, code, path);
+	if (code == ZK_SYSTEMERROR && !bytes_begins_with(path, bytes_of_text(ZK_PAST_AT_PATH "/")))
+		buf_append_text(text, "\nThe servers may be out of memory: run status and top.");
 }
 
 /* ---- paths ---- */

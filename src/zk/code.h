@@ -10,6 +10,7 @@
  */
 enum zk_code {
 	ZK_OK = 0,
+	/* A write gets this when memory is full. QUOTAEXCEEDED would crash clients before 3.7. */
 	ZK_SYSTEMERROR = -1,
 	ZK_RUNTIMEINCONSISTENCY = -2,
 	ZK_DATAINCONSISTENCY = -3,

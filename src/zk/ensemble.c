@@ -213,8 +213,12 @@ static void write_checkup(struct buf *buf, const struct ensemble_checkup *checku
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].key));
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].value));
 	}
-	if (checkup->data_check_ms > 0)
+	if (checkup->data_check_ms > 0 || checkup->capacity.size_max > 0)
 		jute_write_long(buf, checkup->data_check_ms);
+	if (checkup->capacity.size_max > 0) {
+		jute_write_long(buf, checkup->capacity.bulk_size_max);
+		jute_write_long(buf, checkup->capacity.size_max);
+	}
 	if (buf->size - begin > *left_size)
 		buf_truncate(buf, begin);
 	*left_size -= buf->size - begin;
@@ -319,6 +323,17 @@ static void read_pairs(struct jute_reader *reader, struct ensemble_checkup *chec
 	}
 }
 
+static struct ensemble_capacity read_capacity(struct jute_reader *reader)
+{
+	struct ensemble_capacity capacity;
+
+	capacity.bulk_size_max = jute_read_long(reader);
+	capacity.size_max = jute_read_long(reader);
+	if (capacity.bulk_size_max <= 0 || capacity.size_max < capacity.bulk_size_max)
+		return (struct ensemble_capacity){0};
+	return capacity;
+}
+
 static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *checkup)
 {
 	checkup->freshness = (enum ensemble_freshness)read_enum(reader, ENSEMBLE_FRESHNESS_COUNT);
@@ -328,6 +343,8 @@ static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *ch
 	read_pairs(reader, checkup, ensemble_add_setting);
 	if (jute_left(reader) > 0)
 		checkup->data_check_ms = msec_max(read_age(reader), 0);
+	if (jute_left(reader) >= 2 * sizeof(int64_t))
+		checkup->capacity = read_capacity(reader);
 }
 
 static void read_member(struct jute_reader *outer, struct ensemble_member *member)

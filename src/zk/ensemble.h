@@ -118,6 +118,12 @@ enum ensemble_freshness {
 	ENSEMBLE_FRESHNESS_COUNT,
 };
 
+/* A member's memory can hold a tree of this size (replica/tree/growth.h). */
+struct ensemble_capacity {
+	int64_t bulk_size_max; /* Most growth is refused here. */
+	int64_t size_max;      /* All growth is refused here; 0 means that no limit is known. */
+};
+
 /* A checkup is what a member has found out about itself. It never affects the grade. */
 struct ensemble_checkup {
 	enum ensemble_freshness freshness;
@@ -126,6 +132,7 @@ struct ensemble_checkup {
 	size_t setting_count;
 	struct ensemble_setting settings[ENSEMBLE_SETTINGS_MAX];
 	msec_t data_check_ms; /* Its stored data last passed a check so long ago; 0 is unknown. */
+	struct ensemble_capacity capacity;
 };
 
 bool ensemble_has_warning(const struct ensemble_checkup *checkup, const char *kind);
@@ -207,10 +214,12 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *	        long span | long retention | long first zxid | long gaps | checkup
  *
  *	checkup: int freshness | vector<ustring kind, ustring text> warnings |
- *	         vector<ustring key, ustring value> settings
+ *	         vector<ustring key, ustring value> settings | long data check |
+ *	         long bulk capacity | long capacity
  *
- * The view may end before the joiners, and a member before its span or its checkup. A checkup is
- * left out if all of them together would exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
+ * The view may end before the joiners, a member before its span or its checkup, and a checkup after
+ * its settings or its data check. A checkup is left out if all of them together would exceed
+ * half of ENSEMBLE_ENCODED_SIZE_MAX.
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

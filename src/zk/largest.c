@@ -34,18 +34,22 @@ enum zk_largest_risk zk_largest_risk(uint64_t size, uint64_t limit)
 	return size >= limit * NEAR_PERCENT / 100 ? ZK_LARGEST_IS_NEAR : ZK_LARGEST_FITS;
 }
 
-const char *zk_largest_warning(uint64_t size)
+const char *zk_largest_warning(enum zk_largest_kind kind, uint64_t size)
 {
 	static const char *const warnings[] = {
 		[ZK_LARGEST_IS_NEAR] = "is near a client's default limit of 1 MiB (jute.maxbuffer)",
 		[ZK_LARGEST_EXCEEDS] = "exceeds a client's default limit of 1 MiB (jute.maxbuffer)",
 	};
 
+	if (kind == ZK_LARGEST_SUBTREES)
+		return NULL;
 	return warnings[zk_largest_risk(size, ZK_LARGEST_DEFAULT_LIMIT)];
 }
 
 const char *zk_largest_title(enum zk_largest_kind kind)
 {
+	if (kind == ZK_LARGEST_SUBTREES)
+		return "Subtrees with the most memory";
 	return kind == ZK_LARGEST_VALUES ? "Largest values" : "Longest lists of children";
 }
 
@@ -81,6 +85,8 @@ void zk_largest_read(struct jute_reader *reader, struct zk_largest *largest)
 	largest->zxid = jute_read_long(reader);
 	for (size_t kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
 		largest->tables[kind].count = 0;
+		if (kind == ZK_LARGEST_SUBTREES && jute_left(reader) == 0)
+			return;
 		for (int32_t left = jute_read_count(reader, ROW_SIZE_MIN); left > 0; left--) {
 			struct bytes path = jute_read_buffer(reader);
 			uint64_t size = (uint64_t)jute_read_long(reader);

@@ -15,6 +15,8 @@
  *
  *	largest  long zxid, and one vector of rows for each enum zk_largest_kind
  *	row      buffer path, long size, int child_count
+ *
+ * The third vector has the subtrees that take the most memory. Servers before 1.2 omit it.
  */
 enum {
 	ZK_LARGEST_ROWS_MAX = 20,
@@ -22,12 +24,17 @@ enum {
 	ZK_LARGEST_DEFAULT_LIMIT = 1048575, /* a Java client's jute.maxbuffer */
 };
 
-enum zk_largest_kind { ZK_LARGEST_VALUES, ZK_LARGEST_LISTS, ZK_LARGEST_KIND_COUNT };
+enum zk_largest_kind {
+	ZK_LARGEST_VALUES,
+	ZK_LARGEST_LISTS,
+	ZK_LARGEST_SUBTREES,
+	ZK_LARGEST_KIND_COUNT
+};
 
 struct zk_largest_row {
 	char path[ZK_LARGEST_PATH_SIZE_MAX]; /* any bytes */
 	size_t path_size;                    /* 0 if the ACLs hide the path from the reader */
-	uint64_t size; /* of the value, or of the names and their lengths in a reply */
+	uint64_t size; /* of the value, of the encoded names, or of the subtree's memory */
 	uint32_t child_count;
 };
 
@@ -49,7 +56,7 @@ void zk_largest_add(struct zk_largest_table *table, struct bytes path, uint64_t 
 enum zk_largest_risk { ZK_LARGEST_FITS, ZK_LARGEST_IS_NEAR, ZK_LARGEST_EXCEEDS };
 enum zk_largest_risk zk_largest_risk(uint64_t size, uint64_t limit);
 /* "is near ..." or "exceeds ...", if that size is a risk at the default limit; otherwise NULL. */
-const char *zk_largest_warning(uint64_t size);
+const char *zk_largest_warning(enum zk_largest_kind kind, uint64_t size);
 
 const char *zk_largest_title(enum zk_largest_kind kind);        /* "Largest values", ... */
 const char *zk_largest_noun(enum zk_largest_kind kind);         /* "value" or "list of children" */

@@ -374,6 +374,8 @@ static struct server *new_server(struct tree *tree)
 	config.timeout_max_ms = SESSION_TIMEOUT_MAX_MS;
 	config.extended_types = true;
 	config.has_sasl = true;
+	/* Long inputs fill the memory. */
+	config.capacity = (struct ensemble_capacity){.bulk_size_max = 4096, .size_max = 65536};
 	config.auth.providers = AUTH_SASL;
 	config.first_session_id = 0x100000000000001;
 	return server_new(&config, tree);

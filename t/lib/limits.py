@@ -208,6 +208,18 @@ def hit_quota():
                  multi([create(b"/other"), create(b"/q/more")]))
 
 
+def hit_memory():
+    client = session()
+    wait_until(lambda: client.call(create(b"/n", bytes(MB // 4), 2)) == -1)
+
+
+def hit_session_memory():
+    try:
+        [session() for _ in range(500)]
+    except (ConnectionError, EOFError):
+        pass
+
+
 def hit_reply_size():
     session().ask(create(b"/big", bytes(MB)), multi([read(GET_DATA, b"/big")] * 1100, MULTI_READ))
 

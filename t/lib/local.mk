@@ -2,6 +2,7 @@
 EXTRA_DIST += \
 	%D%/apache-data.py \
 	%D%/browser.py \
+	%D%/budget.sh \
 	%D%/clickhouse.py \
 	%D%/cluster.py \
 	%D%/cluster.sh \
@@ -22,6 +23,7 @@ EXTRA_DIST += \
 	%D%/keeper-model.py \
 	%D%/keeper.py \
 	%D%/keeper.sh \
+	%D%/leak.py \
 	%D%/leases.py \
 	%D%/limits.py \
 	%D%/manual.py \

@@ -1,6 +1,7 @@
 # Tests of replica/server.
 unit_tests += \
 	%D%/test-authors \
+	%D%/test-budget \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \
 	%D%/test-ensemble-return \

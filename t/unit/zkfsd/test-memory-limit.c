@@ -44,8 +44,10 @@ static void the_lowest_limit_of_a_group_and_its_ancestors_counts(void **state)
 
 static void a_configured_limit_is_taken_as_it_is(void **state)
 {
-	assert_int_equal(memory_limit_for_clients(3), 3 << 20);
-	assert_true(memory_limit_for_clients(0) > 0);
+	assert_int_equal(memory_limit_for_clients(3, 400), 3 << 20);
+	assert_int_equal(memory_limit_for_clients(0, 400), 100);
+	assert_int_equal(memory_limit_of_process(3), 3 << 20);
+	assert_true(memory_limit_of_process(0) > 3 << 20);
 }
 
 int main(void)

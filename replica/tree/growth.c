@@ -1,0 +1,46 @@
+#include "replica/tree/growth.h"
+
+enum {
+	MINOR_SIZE_MAX = 512,
+	LOCK_SIZE_MAX = 4096,
+	LOCK_PATHS_SIZE_MAX = 8192,
+	/* The limit of a kind exceeds the previous one by about this share of the capacity. */
+	STEP_SHARE = 128,
+};
+
+enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_size)
+{
+	if (growth->persistent_count > 0)
+		return GROWTH_BULK;
+	if (growth->ephemeral_count <= 0)
+		return growth->size <= MINOR_SIZE_MAX ? GROWTH_MINOR : GROWTH_BULK;
+	if (growth->size > LOCK_SIZE_MAX || ephemeral_size > LOCK_PATHS_SIZE_MAX)
+		return GROWTH_MINOR;
+	return GROWTH_LOCK;
+}
+
+int64_t growth_limit(const struct ensemble_capacity *capacity, enum growth_kind kind)
+{
+	if (capacity->size_max == 0)
+		return INT64_MAX;
+	if (kind == GROWTH_BULK)
+		return capacity->bulk_size_max;
+	return capacity->size_max - (GROWTH_SESSION - kind) * (capacity->size_max / STEP_SHARE);
+}
+
+struct ensemble_capacity growth_capacity(int64_t bulk_size)
+{
+	return (struct ensemble_capacity){
+		.bulk_size_max = bulk_size,
+		.size_max = bulk_size + GROWTH_SESSION * (bulk_size / STEP_SHARE),
+	};
+}
+
+struct ensemble_capacity growth_allow_locks(struct ensemble_capacity capacity, int64_t tree_size)
+{
+	int64_t size = tree_size + (GROWTH_SESSION - GROWTH_MINOR) * (tree_size / STEP_SHARE);
+
+	if (capacity.size_max > 0 && size > capacity.size_max)
+		capacity.size_max = size;
+	return capacity;
+}

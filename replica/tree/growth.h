@@ -1,0 +1,40 @@
+#ifndef TREE_GROWTH_H
+#define TREE_GROWTH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "src/zk/ensemble.h"
+
+/*
+ * This module decides which requests may still enlarge the tree's footprint. Each kind has a higher
+ * limit than the one before it, so a leak of one kind leaves memory for the later ones.
+ */
+enum growth_kind {
+	GROWTH_BULK,    /* New persistent znodes and larger values are refused first. */
+	GROWTH_MINOR,   /* A counter gains a digit, or a rename makes a name longer. */
+	GROWTH_LOCK,    /* A session with few ephemerals creates a small one. */
+	GROWTH_SESSION, /* An operator needs a session for the cleanup. */
+};
+
+/* This is the net effect of a request. */
+struct growth {
+	int64_t size;
+	int64_t persistent_count; /* It excludes containers and the znodes below /zookeeper. */
+	int64_t ephemeral_count;
+};
+
+/* The paths of the session's ephemerals have ephemeral_size bytes. */
+enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_size);
+
+/* Return the footprint up to which that kind is allowed. */
+int64_t growth_limit(const struct ensemble_capacity *capacity, enum growth_kind kind);
+
+/* Return the capacity with that limit for bulk growth. */
+struct ensemble_capacity growth_capacity(int64_t bulk_size);
+
+/* Raise a capacity so that a tree of that size can still get locks and sessions. */
+struct ensemble_capacity growth_allow_locks(struct ensemble_capacity capacity, int64_t tree_size);
+
+#endif

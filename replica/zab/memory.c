@@ -1,0 +1,74 @@
+#include "replica/zab/memory.h"
+
+#include "replica/zab/zab_impl.h"
+
+typedef int64_t limit_fn(const struct ensemble_capacity *capacity);
+
+static int64_t bulk_limit(const struct ensemble_capacity *capacity)
+{
+	return capacity->size_max > 0 ? capacity->bulk_size_max : INT64_MAX;
+}
+
+static int64_t last_limit(const struct ensemble_capacity *capacity)
+{
+	return capacity->size_max > 0 ? capacity->size_max : INT64_MAX;
+}
+
+/* Return 0 for a learner that can't be part of a quorum. */
+static int64_t limit_of(const struct zab *zab, const struct learner *learner, limit_fn *limit)
+{
+	const struct ensemble_checkup *checkup;
+
+	if (learner->is_observer || learner->phase < LEARNER_SYNCING)
+		return 0;
+	checkup = &contacts_get(zab, learner->sid)->checkup;
+	return checkup->freshness == ENSEMBLE_UNREPORTED ? INT64_MAX : limit(&checkup->capacity);
+}
+
+static bool quorum_can_hold(const struct zab *zab, int64_t size, limit_fn *limit)
+{
+	struct zab_voters voters;
+
+	zab_voters_init(zab, &voters);
+	zab_voters_add(&voters, zab->config.myid);
+	leader_for_each(zab, learner)
+	{
+		if (limit_of(zab, learner, limit) >= size)
+			zab_voters_add(&voters, learner->sid);
+	}
+	return zab_is_quorum(zab, &voters);
+}
+
+static int64_t shared_limit(const struct zab *zab, int64_t own_size, limit_fn *limit)
+{
+	int64_t best = 0;
+
+	if (quorum_can_hold(zab, own_size, limit))
+		return own_size;
+	leader_for_each(zab, learner)
+	{
+		int64_t size = limit_of(zab, learner, limit);
+
+		if (size > best && quorum_can_hold(zab, size, limit))
+			best = size;
+	}
+	return best > 0 ? best : own_size;
+}
+
+struct ensemble_capacity zab_shared_capacity(const struct zab *zab, struct ensemble_capacity own)
+{
+	struct ensemble_capacity shared;
+
+	if (zab->state != ZAB_LEADING)
+		return own;
+	shared.bulk_size_max = shared_limit(zab, bulk_limit(&own), bulk_limit);
+	shared.size_max = shared_limit(zab, last_limit(&own), last_limit);
+	return shared.size_max == INT64_MAX ? own : shared;
+}
+
+void zab_limit_history(struct zab *zab, size_t size_max)
+{
+	size_t configured = zab->config.history_size_max;
+
+	zab->history_cut_size = size_max < configured ? configured - size_max : 0;
+}
