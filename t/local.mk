@@ -241,6 +241,7 @@ SH_TESTS = \
 	%D%/t4900-keeper.sh \
 	%D%/t4901-keeper-ensemble.sh \
 	%D%/t4902-keeper-mixed.sh \
+	%D%/t4903-keeper-removal-mixed.sh \
 	%D%/t4905-clickhouse.sh \
 	%D%/t4910-recreated.sh \
 	%D%/t4911-client-features.sh

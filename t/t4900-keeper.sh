@@ -15,6 +15,11 @@ cli () {
 	"$builddir/zkcli" -server "127.0.0.1:$(port_of server)" "$@"
 }
 
+# reports TEXT: the status and the log have it.
+reports () {
+	wait_for 30 "cli status --json | grep -F '$1' && grep -F '$1' server/log"
+}
+
 restart_with () {
 	stop_server server &&
 	printf '%s\n' "$@" >>server/zoo.cfg &&
@@ -23,7 +28,7 @@ restart_with () {
 }
 
 test_expect_success 'the server offers the flags, and /keeper is no znode' '
-	start_zkfsd && restart_with enforceQuota=true maxSessionTimeout=60000 &&
+	start_zkfsd && restart_with clientMemoryLimitMb=512 enforceQuota=true maxSessionTimeout=60000 &&
 	run <<-\EOF &&
 		equal(zk.flags(), READ_FLAGS | WRITE_FLAGS)
 		equal(zk(get("/keeper/api_version"))[0], "2")
@@ -37,16 +42,32 @@ test_expect_success 'the server offers the flags, and /keeper is no znode' '
 	test_equal "create_ttl	0" "$(grep -v "	1$" flags)"
 '
 
-test_expect_success 'a real /keeper hides the flags, and its children are ordinary' '
+test_expect_success 'a real /keeper hides nothing, and a mount finds no files in it' '
 	run <<-\EOF
 		zk.make("/keeper")
-		equal(zk.flags(), set())
-		zk.make("/keeper/feature_flags", value="mine")
-		equal(zk(get("/keeper/feature_flags"))[0], "mine")
-		equal(zk(multi_read(get("/none"))), [(-1, NONODE)])
-		equal(zk(remove_all("/keeper")), None)
-		assert zk.flags()
+		equal(zk.flags(), READ_FLAGS | WRITE_FLAGS)
+		equal(zk(get("/keeper/max_write_size"))[0], "1048579")
+		equal(zk(get("/keeper/feature_flags")), NONODE)
 	EOF
+'
+
+for name in max_request_size api_version feature_flags
+do
+	test_expect_success "a real $name is read and reported, and multiRead has the form that it implies" '
+		run $name <<-\EOF &&
+			path = "/keeper/" + args[0]
+			zk.make(path, value="mine")
+			equal(zk(get(path))[0], "mine")
+			equal(zk(multi_read(get("/none"))), [(-1 if "size" in path else 4, NONODE)])
+		EOF
+		reports /keeper/$name
+	'
+done
+
+test_expect_success 'the warning ends with those znodes' '
+	cli deleteall /keeper &&
+	wait_for 30 "cli status >out && ! grep /keeper out" &&
+	test_equal 1 "$(grep -c /keeper/api_version server/log)"
 '
 
 test_expect_success 'a multiRead changes its form only for a connection that has read the flags' '
@@ -141,26 +162,41 @@ test_expect_success 'quotas apply' '
 	EOF
 '
 
-test_expect_success 'a recursive remove that exceeds a transaction removes nothing' '
+test_expect_success 'a lone recursive remove that exceeds a transaction removes nothing' '
 	run <<-\EOF &&
 		halves = "/big/a", "/big/b"
 		zk.make("/big", *halves, *(f"{half}/{n:01000}" for half in halves for n in range(1100)))
 		equal(zk(remove_all("/big")), NOTEMPTY)
-		equal(zk(multi(*map(remove_all, halves))), [(-1, 0), (-1, NOTEMPTY)])
+		equal(zk(multi(*map(remove_all, halves), delete("/none"))), [(-1, 0), (-1, 0), (-1, NONODE)])
 		equal(len(zk(descendants("/big"))), 2202)
 	EOF
-	test_grep "removeRecursive.*/big" server/log
+	test_grep "removeRecursive.*/big" server/log &&
+	! grep disabledKeeperFeatures server/log
+'
+
+test_expect_success 'a multi may remove more, and that can be reverted' '
+	run >zxid <<-\EOF &&
+		zk.make_directory("/queue", 3000)
+		print(hex(zk.zxid))
+		equal(zk(multi(remove_all("/queue"), create("/queue", "x" * 900000))), [(503, None), (1, "/queue")])
+	EOF
+	cli revert /queue "$(cat zxid)" >/dev/null &&
+	test_equal 3000 "$(cli getAllChildrenNumber /queue | tail -n 1)" &&
+	drops server
 '
 
 test_expect_success 'the work of a multiRead is bounded' '
-	run <<-\EOF
+	run <<-\EOF &&
 		zk.flags()
 		results = zk(multi_read(*[filtered("/big/a", 2)] * 2000, descendants("/big")))
 		equal(results[0][1][0], [])
 		equal(results[-2:], [(500, BADARGUMENTS), (507, BADARGUMENTS)])
 		equal(zk(multi_read(*[exists("/none")] * 270000))[-1], (3, BADARGUMENTS))
+		equal(zk(multi_read(*[exists("/" + "n" * 60)] * (2 ** 18 + 1))), BADARGUMENTS)
+		equal(zk(multi(*[delete("/" + "n" * 60)] * (2 ** 18 + 1))), BADARGUMENTS)
 		equal(zk.pipeline(remove_all("/big/a"), remove_all("/big"), exists("/big")), [None, None, NONODE])
 	EOF
+	reports disabledKeeperFeatures=multi_read
 '
 
 test_expect_success 'a list can have large values' '
@@ -184,17 +220,21 @@ test_expect_success 'the announced size limits are exact, and a request between 
 		equal(zk.pipeline(ensure("/m"), set_data("/m", value + "x"), set_data("/m", largest),
 		                  multi(ensure("/m/b"), set_data("/m", value)), exists("/m")),
 		      ["/m", BADARGUMENTS, BADARGUMENTS, [(-1, BADARGUMENTS), (-1, -2)], stat])
-		equal(zk(multi_read(*[exists("/" + "n" * 200)] * 70000)), [(3, NONODE)] * 70000)
+		equal(zk(multi_read(*[exists("/" + "n" * 300)] * 70000)), [(3, NONODE)] * 70000)
+		for count, code in (16, NONODE), (17, BADARGUMENTS):
+		    equal(zk(multi(*[check_stat("/" + "n" * 10 ** 6)] * count))[0], (-1, code))
 		assert closes(lambda: zk(set_data("/m", largest + "x")))
 	EOF
 	wait_for 30 "grep \"limit=request_size.*setData.*/m\" server/log"
 '
 
-test_expect_success 'jute.maxbuffer still closes the connections that were told no other limit' '
+test_expect_success 'jute.maxbuffer closes a connection before it has read the flags, and for setWatches' '
 	run <<-\EOF
 		assert closes(lambda: Client(port)(multi_read(get("/" + "n" * 2 ** 20))))
 		zk.flags()
-		assert closes(lambda: zk(set_data("/m", "x" * 2 ** 20)))
+		equal(zk(set_data("/m", "x" * 2 ** 20)), BADARGUMENTS)
+		zk.xid = -9
+		assert closes(lambda: zk((101, pack("qii", 0, 0, 0) + pack("i", 2) + text("/" + "n" * 2 ** 19) * 2)))
 	EOF
 '
 
@@ -252,6 +292,48 @@ test_expect_success 'a multiRead ends without a reply when its watches exceed th
 		assert closes(lambda: zk(multi_read(get("/v/a"), *(exists(f"/{n}", True) for n in range(250000)))))
 	EOF
 	test_grep limit=client_memory server/log
+'
+
+test_expect_success 'the removals of a multi together must fit in the memory for clients' '
+	run <<-\EOF &&
+		zk.make_directory("/one", 3826)
+		zk.make("/two", "/two/" + "n" * 1000)
+		equal(zk(multi(remove_all("/one"), remove_all("/two"))), [(-1, 0), (-1, NOTEMPTY)])
+		assert zk.drop("/one")
+		zk.make_directory("/short", 40000, path_size=12)
+		equal(zk(remove_all("/short")), NOTEMPTY)
+	EOF
+	reports disabledKeeperFeatures=remove_recursive
+'
+
+test_expect_success 'a multiRead may take half of that memory, and only ClickHouse gets advice' '
+	run <<-\EOF &&
+		def read(size):
+		    parts = [exists("/" + "n" * 1009)] * 16383
+		    return zk(multi_read(*parts, exists("/" + "n" * (size - 23 - len(multi_read(*parts)[1])))))
+		def is_advised():
+		    return "Features=multi_read; limit=request_size" in open("server/log").read()
+		assert closes(lambda: read(2 ** 21 * 9))
+		zk = Client(port)
+		zk.flags(), zk(get("/keeper/max_write_size"))
+		assert closes(lambda: read(2 ** 24 + 1))
+		zk = Client(port)
+		zk.flags()
+		equal(read(2 ** 24), [(3, NONODE)] * 16384)
+		assert not is_advised()
+		assert closes(lambda: read(2 ** 24 + 1))
+	EOF
+	reports disabledKeeperFeatures=multi_read &&
+	test_grep "Features=multi_read; limit=request_size" server/log
+'
+
+test_expect_success 'without multi_read, an oversized request still fails by itself' '
+	restart_with disabledKeeperFeatures=multi_read &&
+	run <<-\EOF
+		zk.flags()
+		equal(zk(get("/keeper/max_request_size"))[0], "1048579")
+		equal(zk.pipeline(set_data("/m", "x" * 2 ** 20), multi_read(*[get("/m")] * 70000)), [BADARGUMENTS] * 2)
+	EOF
 '
 
 test_expect_success 'single features can be disabled' '

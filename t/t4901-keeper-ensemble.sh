@@ -60,11 +60,49 @@ test_expect_success 'the checks of a forwarded multi do not count towards jute.m
 	EOF
 '
 
+test_expect_success 'a large removal works while a member is down' '
+	drops 4
+'
+
 test_expect_success 'a leader that has disabled the features still serves those of the other members' '
 	echo disabledKeeperFeatures=all >>3/zoo.cfg &&
 	start_member zkfsd 3 &&
 	hand_over 3 &&
 	keeper_model "$(port_of 1)" 5 10
+'
+
+test_expect_success 'a removal may be only as large as leaderTimeoutMs allows' '
+	stop_member 3 &&
+	echo leaderTimeoutMs=400 >>3/zoo.cfg &&
+	start_member zkfsd 3 &&
+	hand_over 3 &&
+	keeper "$(port_of 1)" <<-\EOF &&
+		zk.make_directory("/under", 2989), zk.make_directory("/over", 2990)
+		assert zk.drop("/under") and not zk.drop("/over")
+	EOF
+	soon_says 1 disabledKeeperFeatures=remove_recursive
+'
+
+offers_writes_in_vain () {
+	wait_for 30 "mode_of 1 | grep read-only" &&
+	keeper "$(port_of 1)" <<-\EOF
+		equal(zk.flags(), READ_FLAGS | WRITE_FLAGS)
+		equal(zk.pipeline(ensure("/a"), multi(remove_all("/a")), exists("/a")), [NOTREADONLY] * 2 + [NONODE])
+	EOF
+}
+
+test_expect_success 'read-only mode keeps the flags, also after a restart' '
+	restart_for_read_only 1 &&
+	kill_member 2 && kill_member 3 && kill_member 4 &&
+	offers_writes_in_vain &&
+	stop_member 1 && launch_member zkfsd 1 &&
+	offers_writes_in_vain
+'
+
+test_expect_success 'a large removal is refused while the release of a member is unknown' '
+	start_member zkfsd 2 &&
+	wait_for 30 "leader && a_follower" &&
+	keeps 2
 '
 
 test_done

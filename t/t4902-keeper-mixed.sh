@@ -74,4 +74,11 @@ test_expect_success 'a follower of an Apache leader offers only the reads, and k
 	no_mismatch
 '
 
+test_expect_success 'read-only mode keeps the flags of that leader' '
+	restart_for_read_only 3 &&
+	kill_member 2 && kill_member 1 &&
+	wait_for 40 "mode_of 3 | grep read-only" &&
+	echo "equal(zk.flags(), READ_FLAGS)" | keeper "$(port_of 3)"
+'
+
 test_done

@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='ClickHouse gets the same results with the extensions of Keeper, in fewer requests'
-: "${TEST_TIMEOUT:=600}"
+: "${TEST_TIMEOUT:=1200}"
 
 # The test has only loopback, so that the S3 library of ClickHouse can reach nothing but the mock.
 if test -n "${TEST_INNER-}" && test -z "${TEST_OWN_NETWORK-}" && unshare -n true 2>/dev/null
@@ -14,8 +14,13 @@ prereq_CHDB () {
 	"${CHDB_PYTHON:-false}" -c 'from importlib.metadata import version; version("chdb-core")' 2>/dev/null ||
 		{ echo "CHDB_PYTHON does not name a Python that has chdb-core"; return 1; }
 }
+prereq_CHDB_LTS () {
+	"${CHDB_LTS_PYTHON:-false}" -c 'from importlib.metadata import version; version("chdb")' 2>/dev/null ||
+		{ echo "CHDB_LTS_PYTHON does not name a Python that has chdb"; return 1; }
+}
 test_skip_file_without CHDB,KAZOO,NETNS
 
+python=$CHDB_PYTHON
 workloads='map ordered unordered serial replicated'
 
 # run NAME WORKLOAD MEMBER [OPTION...]: ClickHouse connects to that member first. The directory
@@ -26,8 +31,8 @@ run () (
 	servers=$(address_of "$3" $(all_but "$3")) &&
 	shift 3 &&
 	mkdir "$directory" &&
-	env -i -C "$directory" TEST_STATE="$TEST_STATE" HOME="$PWD" timeout 120 \
-		"$CHDB_PYTHON" -B "$srcdir/t/lib/clickhouse.py" "$workload" $servers "$@" \
+	env -i -C "$directory" TEST_STATE="$TEST_STATE" HOME="$PWD" timeout 240 \
+		"$python" -B "$srcdir/t/lib/clickhouse.py" "$workload" $servers "$@" \
 		>"$directory/results" 2>"$directory/log" &&
 	test -s "$directory/results" &&
 	take_tree >"$directory/tree"
@@ -100,14 +105,6 @@ do
 	echo "# $workload: $(requests "on.$workload") requests instead of $(requests "off.$workload")"
 done
 
-test_expect_success 'an oversized insert fails by itself, and the session lives' - <<\EOF
-	run large oversized "$(a_follower)" &&
-	test_grep "Bad arguments.*KEEPER_EXCEPTION" large.oversized/log &&
-	grep limit=write_size ?/log &&
-	printf '%s\n' '1,"before"' '3,"after"' | test_cmp - large.oversized/results &&
-	test_equal "connect 0" "$(grep ^connect large.oversized/requests)"
-EOF
-
 test_expect_success 'use_xid_64 connects and gives the same results' '
 	for workload in $workloads
 	do
@@ -134,15 +131,53 @@ do
 	'
 done
 
+# test_sizes PREREQUISITE: it also names the runs.
+test_sizes () {
+	client=$1
+
+	test_expect_success "$client" "$client: an oversized insert fails by itself, and the session lives" - <<-\EOF
+		run $client oversized "$(a_follower)" &&
+		test_grep "Bad arguments.*KEEPER_EXCEPTION" $client.oversized/log &&
+		grep limit=write_size ?/log &&
+		printf '%s\n' '1,"before"' '3,"after"' | test_cmp - $client.oversized/results &&
+		test_equal "connect 0" "$(grep ^connect $client.oversized/requests)"
+	EOF
+
+	test_expect_success "$client" "$client: a KeeperMap with 66,000 long keys is scanned" '
+		run $client large_map "$(a_follower)" &&
+		test_equal 66000 "$(cat $client.large_map/results)"
+	'
+
+	test_expect_success "$client" "$client: an S3Queue with 30,000 records is dropped and made again" '
+		run $client large_queue "$(a_follower)" &&
+		cat off.unordered/results off.unordered/results | test_cmp - $client.large_queue/results
+	'
+}
+
+test_sizes CHDB
+python=${CHDB_LTS_PYTHON-}
+test_sizes CHDB_LTS
+
+test_expect_success CHDB_LTS 'the LTS release gives the same results as the current one' '
+	for workload in $workloads
+	do
+		run lts $workload "$(a_follower)" &&
+		test_cmp off.$workload/results lts.$workload/results || return
+	done
+'
+
+test_expect_success 'a copy of the flags of Keeper does not break a KeeperMap' '
+	python=$CHDB_PYTHON &&
+	zk_at "$(leader)" run <<-\END &&
+	zk.create("/keeper/feature_flags", b"\xff\x72", makepath=True)
+	END
+	run copy map "$(a_follower)" &&
+	same_as_off copy map
+'
+
 test_expect_success 'the members end with equal trees' '
 	same_trees &&
 	never_a_mismatch
-'
-
-test_expect_success 'a multi-read may exceed jute.maxbuffer' '
-	take_tree () { :; } && # it would take minutes
-	run large large_map "$(a_follower)" &&
-	test_equal 60000 "$(cat large.large_map/results)"
 '
 
 test_done

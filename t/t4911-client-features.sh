@@ -116,6 +116,14 @@ test_expect_success 'without the features, a revert reports the znode that it ha
 	test_grep "/in/replaced: another client replaced it" err
 '
 
+test_expect_success 'a directory /keeper is ordinary, and new clients keep their features' '
+	mkdir m/keeper &&
+	restart_with "" &&
+	test_fails_with "No such file" cat m/keeper/feature_flags &&
+	/bin/echo 2 >m/keeper/api_version &&
+	delete_tree 1500 && test_equal 1 "$transactions"
+'
+
 test_expect_success 'real znodes in /keeper are not taken for an offer' - <<\EOT
 	zk run <<-\END &&
 	zk.create("/keeper/feature_flags", b"\xff" * 40, makepath=True)

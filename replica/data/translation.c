@@ -127,6 +127,7 @@ static void configure_zab(struct zab_config *zab, const struct config *config, b
 	zab->tick_ms = config->tick_time_ms;
 	zab->init_limit = config->init_limit_ticks;
 	zab->sync_limit = config->sync_limit_ticks;
+	zab->common_txn_size_max = txn_size_max((uint32_t)config->jute_maxbuffer_size);
 	zab->history_size_max = TRANSLATION_HISTORY_SIZE_MAX;
 	zab->history_count_max = (size_t)config->commit_log_count;
 	zab->connect_limit = config->connect_limit_ticks;

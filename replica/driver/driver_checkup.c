@@ -5,6 +5,7 @@
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
@@ -151,6 +152,7 @@ static void examine(struct driver_checkup *checkup)
 		ensemble_add_warning(&result, bytes_of_text("members_copy"),
 				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
+	driver_warn_of_keeper(driver, &result);
 	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)
 		add_settings(&result, driver->config, zab);

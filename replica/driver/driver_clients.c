@@ -315,7 +315,7 @@ static void on_oversized(struct conn *conn, uint32_t size, struct bytes head, vo
 	if (client->driver->state == DRIVER_SERVING)
 		hit.max = replica_frame_size_max(client->driver->replica, client->id);
 	if (size <= hit.max) {
-		conn_raise_frame_size_max(conn, (size_t)hit.max);
+		conn_raise_frame_size_max(conn, size);
 		return;
 	}
 	jute_reader_init(&reader, head.data, bytes_size(head), bytes_size(head));

@@ -60,6 +60,9 @@ static const struct {
 	[LIMIT_TRANSACTION_SIZE] = {"transaction_size",
 				    "request refused: its transaction, with expanded ACLs, would "
 				    "exceed # bytes (twice jute.maxbuffer, at most 64 MiB)"},
+	[LIMIT_REMOVAL_SIZE] = {"removal_size",
+				"request refused: its recursive removal reached a limit after # "
+				"znodes (LIMITS in zkfsd(8))"},
 	[LIMIT_ACL_CHECKS] = {"acl_checks", "request refused: its permission checks examine more "
 					    "than # bytes of ACLs and credentials, or it lists "
 					    "too many znodes"},
@@ -145,6 +148,9 @@ void limit_describe(const struct limit_hit *hit, struct buf *text)
 	buf_append(text, sentence, value_at);
 	if (sentence[value_at])
 		buf_printf(text, "%" PRIu64 "%s", hit->max, sentence + value_at + 1);
+	if (hit->feature)
+		buf_printf(text, "; ClickHouse avoids this limit with disabledKeeperFeatures=%s",
+			   hit->feature);
 	buf_printf(text, "; limit=%s", limit_name(hit->limit));
 	if (hit->session_id != 0)
 		buf_printf(text, " session=0x%" PRIx64, (uint64_t)hit->session_id);

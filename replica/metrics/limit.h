@@ -33,6 +33,7 @@ enum limit {
 	LIMIT_CREDENTIALS,
 	LIMIT_EPHEMERALS,
 	LIMIT_TRANSACTION_SIZE,
+	LIMIT_REMOVAL_SIZE,
 	LIMIT_ACL_CHECKS,
 	LIMIT_QUOTA,
 	LIMIT_REPLY_SIZE,
@@ -74,6 +75,7 @@ struct limit_hit {
 	int32_t opcode;
 	uint64_t size; /* The request, or else the connection's memory, has so many bytes. */
 	struct bytes path;
+	const char *feature; /* ClickHouse avoids the limit without this feature of Keeper's. */
 };
 
 /* Return the name that the log and the metrics use. */

@@ -232,11 +232,14 @@ static void take_write(struct server *server, struct connection *connection,
 		propose(server, connection, request);
 }
 
-/* read_execute refuses it in its turn. */
+/*
+ * read_execute refuses it in its turn. A client ignores the failure of a request with a special
+ * xid, such as setWatches, so that ends the connection.
+ */
 static void take_oversized(struct server *server, struct connection *connection,
 			   const struct client_request *request)
 {
-	if (connection->knows_request_size)
+	if (request->xid >= 0)
 		take_read(server, connection, request);
 	else
 		limiting_close(server, connection, request, LIMIT_REQUEST_SIZE,

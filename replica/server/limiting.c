@@ -54,6 +54,8 @@ void limiting_report_prepared(const struct server *server, const struct prep *pr
 					   .max = txn_ephemeral_size_max(jute_maxbuffer)},
 		[PREP_LIMIT_TXN_SIZE] = {.limit = LIMIT_TRANSACTION_SIZE,
 					 .max = txn_size_max(jute_maxbuffer)},
+		[PREP_LIMIT_REMOVAL_SIZE] = {.limit = LIMIT_REMOVAL_SIZE,
+					     .max = prep->removal_count},
 		[PREP_LIMIT_ACL_CHECKS] = {.limit = LIMIT_ACL_CHECKS, .max = AUTH_CHECKED_SIZE_MAX},
 		[PREP_LIMIT_QUOTA] = {.limit = LIMIT_QUOTA},
 	};

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "replica/server/action.h"
+#include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
 #include "replica/server/queue.h"
 #include "replica/server/usage.h"
@@ -30,13 +31,15 @@ void proposal_begin_role(struct server *server)
 		.enforce_quota = server->config.enforce_quota,
 		.reconfigure = server->config.reconfigure,
 		.reconfigure_data = server->config.reconfigure_data,
+		.removal_limits = keeper_removal_limits,
+		.removal_data = server,
 	};
 	struct proposer *proposer = mem_zalloc(sizeof(*proposer));
 
 	prep_init(&proposer->prep, &prep, server->tree, &server->tracker);
 	if (server->config.names_authors)
 		proposer->authors = authors_new(&server->config.auth);
-	buf_init(&proposer->txn, 2 * txn_size_max(server->config.jute_maxbuffer));
+	buf_init(&proposer->txn, 2 * (size_t)TXN_SIZE_MAX);
 	spool_init(&proposer->txns, SPOOL_CHUNK_LARGE);
 	list_init(&proposer->proposals);
 	proposer->committed = server->role.proposed;
@@ -103,6 +106,18 @@ void proposal_refuse(struct server *server, struct prep_request *request, enum z
 	propose(server, 0);
 }
 
+/* Further removals wait while those in progress take a quarter of the memory for clients. */
+static size_t weigh_removals(const struct server *server, const struct prep *prep)
+{
+	uint64_t weight;
+
+	if (prep->removal_cost == 0)
+		return 0;
+	weight = (uint64_t)prep->removal_cost * SERVER_UNAPPLIED_SIZE_MAX /
+		 (server->config.memory_size_max / 4 + 1);
+	return weight > prep->walked_size ? (size_t)weight : prep->walked_size;
+}
+
 bool proposal_make(struct server *server, struct prep_request *request)
 {
 	struct proposer *proposer = server->role.proposer;
@@ -114,9 +129,9 @@ bool proposal_make(struct server *server, struct prep_request *request)
 		limiting_report_prepared(server, &proposer->prep, request);
 	usage_note_prepared(server, request, buf_bytes(&proposer->txn));
 	if (proposer->authors)
-		authors_sign(proposer->authors, request,
-			     txn_size_max(server->config.jute_maxbuffer), &proposer->txn);
-	propose(server, proposer->prep.walked_size);
+		authors_sign(proposer->authors, request, proposer->prep.parts.size_max,
+			     &proposer->txn);
+	propose(server, weigh_removals(server, &proposer->prep));
 	return true;
 }
 

@@ -151,6 +151,8 @@ static enum zk_code read_single_query(struct read *read)
 	if (!request_read_query(read->opcode, read->body, &request))
 		return ZK_MARSHALLINGERROR;
 	code = read_query(read, &request);
+	if (code == ZK_OK && read->opcode == ZK_OP_GET_DATA)
+		keeper_note_read(read->server, read->connection, request.query.path);
 	if (code != ZK_NONODE || read->opcode != ZK_OP_GET_DATA)
 		return code;
 	if (!bytes_equal_text(request.query.path, ZK_UNREPORTED_PATH))

@@ -7,6 +7,7 @@
 #include "replica/server/replica_impl.h"
 #include "replica/tree/tree_digest.h"
 #include "replica/tree/txn.h"
+#include "replica/zab/large_txn.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/version.h"
@@ -276,6 +277,15 @@ static void get_ensemble(void *data, struct ensemble_view *ret_view)
 	replica_get_ensemble(data, ret_view);
 }
 
+static msec_t large_txn_ms(void *data)
+{
+	const struct replica *replica = data;
+
+	if (!replica->zab)
+		return INT64_MAX;
+	return large_txn_is_accepted(replica->zab) ? replica->config.zab.silence_ms : 0;
+}
+
 void replica_tell_voter_count(struct replica *replica)
 {
 	const struct members *members = replica->zab ? zab_members(replica->zab) : NULL;
@@ -306,6 +316,7 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 		config.reconfigure = reconfigure;
 	config.reconfigure_data = replica;
 	config.get_ensemble = get_ensemble;
+	config.large_txn_ms = large_txn_ms;
 	config.ensemble_data = replica;
 	config.log = write_log;
 	config.log_data = replica;
@@ -320,6 +331,9 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 #ifdef WITH_MUTATIONS
 	server_set_mutation(replica->server, replica->mutation);
 #endif
+	/* ClickHouse turns features off for good when it misses their flags once. */
+	if (role == SERVER_READ_ONLY)
+		replica->hold.terms.has_keeper_writes = !replica->had_older_leader;
 	server_set_terms(replica->server, replica->hold.terms);
 	server_start(replica->server, role, epoch, replica->now_ms, replica->wall_ms);
 	if (role == SERVER_LEARNER)

@@ -123,6 +123,11 @@ struct server_config {
 	void *reconfigure_data;
 	/* For ZK_OP_ENSEMBLE and ZK_OP_HANDOVER; NULL: they are not implemented. */
 	void (*get_ensemble)(void *data, struct ensemble_view *ret_view);
+	/*
+	 * Return how long the learners wait for a silent leader, or 0 if one of them does not
+	 * accept large transactions (zab/large_txn.h). NULL counts as 0.
+	 */
+	msec_t (*large_txn_ms)(void *data);
 	void *ensemble_data;
 	struct recall_log *recall; /* is given what is applied; NULL: recall is not offered */
 	struct metrics *metrics;   /* what it counts; NULL: nothing */
@@ -193,6 +198,10 @@ void server_set_patience(struct server *server, msec_t patience_ms);
 
 /* Return the flags that a client would read now (src/zk/keeper.h). */
 zk_features_t server_offered_features(const struct server *server);
+/* Return a path of Keeper's that clients read and at which a real znode exists, or NULL. */
+const char *server_hidden_keeper_path(const struct server *server);
+/* Return the feature without which ClickHouse would not have reached the limit, or NULL. */
+const char *server_feature_to_disable(const struct server *server, const struct limit_hit *hit);
 
 /* ---- events: elections ---- */
 

@@ -8,6 +8,8 @@
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
+enum { OUTCOMES_KEPT = 16384 };
+
 void apply_init(struct apply *apply, struct tree *tree, struct watches *watches,
 		apply_event_fn *event, void *data)
 {
@@ -326,6 +328,11 @@ void apply_txn(struct apply *apply, const struct txn *txn)
 	if (observer)
 		observer->begin_txn(observer, txn);
 	apply->outcome_count = 0;
+	if (apply->outcome_capacity > OUTCOMES_KEPT) {
+		free(apply->outcomes);
+		apply->outcomes = NULL;
+		apply->outcome_capacity = 0;
+	}
 	if (txn->header.type == ZK_OP_MULTI)
 		apply_multi(apply, &txn->header, &txn->record.multi);
 	else

@@ -7,6 +7,8 @@
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
+enum { UNDOS_KEPT = 16384 };
+
 struct overlay_entry {
 	struct map_entry entry;
 	struct list by_zxid;
@@ -60,6 +62,11 @@ static void forget_undos(struct overlay *overlay)
 	for (size_t at = 0; at < overlay->undo_count; at++)
 		put_acls(overlay, overlay->undos[at].exists, &overlay->undos[at].znode);
 	overlay->undo_count = 0;
+	if (overlay->undo_capacity > UNDOS_KEPT) {
+		free(overlay->undos);
+		overlay->undos = NULL;
+		overlay->undo_capacity = 0;
+	}
 }
 
 void overlay_release(struct overlay *overlay)

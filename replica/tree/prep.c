@@ -32,8 +32,19 @@ void prep_release(struct prep *prep)
 	buf_release(&prep->warning);
 }
 
+/* A large removal has raised the limit for its own transaction only. */
+static void end_removals(struct prep *prep)
+{
+	if (prep->removal_cost == 0)
+		return;
+	prep->removal_cost = prep->removal_count = 0;
+	buf_release(&prep->parts);
+	buf_init(&prep->parts, txn_size_max(prep->config.jute_maxbuffer));
+}
+
 void prep_applied(struct prep *prep, zxid_t zxid)
 {
+	end_removals(prep);
 	overlay_applied(&prep->overlay, zxid);
 }
 
@@ -363,6 +374,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	prep->limit = PREP_LIMIT_NONE;
 	prep->has_reason = false;
 	prep->checked_size = prep->walked_size = 0;
+	end_removals(prep);
 	overlay_begin(&prep->overlay);
 	if (request->opcode == ZK_OP_MULTI) {
 		code = prep_multi(prep, request, &record);
@@ -373,8 +385,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	}
 	if (code == ZK_OK)
 		encode(prep, request, &record, ret_txn);
-	if (code == ZK_OK &&
-	    (ret_txn->error || ret_txn->size > txn_size_max(prep->config.jute_maxbuffer)))
+	if (code == ZK_OK && (ret_txn->error || ret_txn->size > prep->parts.size_max))
 		code = prep_refuse_at(prep, PREP_LIMIT_TXN_SIZE, BYTES_NULL, ZK_BADARGUMENTS);
 	if (code != ZK_OK)
 		encode_error(prep, request, code, ret_txn);

@@ -38,6 +38,16 @@
 typedef enum zk_code prep_reconfigure_fn(void *data, const struct zk_reconfig_request *request,
 					 zxid_t version, struct buf *ret_text);
 
+/*
+ * The cost of a request's recursive removals estimates the bytes of memory that they take until
+ * they are applied. Their time grows with it.
+ */
+struct prep_removal_limits {
+	size_t cost_max;
+	size_t large_cost_max; /* Up to this cost, a multi may exceed txn_size_max. */
+};
+typedef struct prep_removal_limits prep_removal_limits_fn(void *data);
+
 struct prep_config {
 	uint32_t jute_maxbuffer;
 	bool digest_enabled;
@@ -50,12 +60,15 @@ struct prep_config {
 	bool enforce_quota;
 	prep_reconfigure_fn *reconfigure; /* NULL: there is no ensemble */
 	void *reconfigure_data;
+	prep_removal_limits_fn *removal_limits;
+	void *removal_data;
 };
 
 enum prep_limit {
 	PREP_LIMIT_NONE,
 	PREP_LIMIT_EPHEMERALS,
 	PREP_LIMIT_TXN_SIZE,
+	PREP_LIMIT_REMOVAL_SIZE,
 	PREP_LIMIT_ACL_CHECKS,
 	PREP_LIMIT_QUOTA,
 };
@@ -70,7 +83,9 @@ struct prep {
 	struct buf acls;
 	size_t checked_size; /* The checks of permissions in this multi have examined so much. */
 	size_t walked_size;  /* Its recursive removes took as long as writes of this size. */
-	struct buf parts;
+	size_t removal_cost;
+	size_t removal_count; /* So many znodes were within the limits. */
+	struct buf parts;     /* Its size_max is that of the transaction. */
 	int32_t part_count;
 	/* A passed soft quota or a refused reconfig, for the log, until somebody empties it. */
 	struct buf warning;

@@ -6,6 +6,7 @@
 
 #include "replica/tree/prep_impl.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/path.h"
 
 enum {
@@ -15,6 +16,9 @@ enum {
 	RESERVED_SIZE = 1100,
 	/* Looking at a znode takes about as long as handling so many bytes of a write. */
 	VISIT_SIZE = 256,
+	/* A removed znode costs a leader about so many bytes, and so many copies of its path. */
+	ZNODE_COST = 768,
+	PATH_COPIES = 8,
 };
 
 static enum zk_code do_nothing(struct bytes path, struct txn_record *ret_record)
@@ -66,6 +70,8 @@ static enum zk_code try_remove(struct prep *prep, const struct prep_request *req
 
 /* The paths of a subtree are listed breadth first. */
 struct subtree {
+	struct prep *prep;
+	struct prep_removal_limits limits;
 	struct bytes top;
 	struct blob **paths;
 	size_t count;
@@ -75,6 +81,14 @@ struct subtree {
 	size_t txn_size_max;
 };
 
+static bool fits(const struct subtree *subtree)
+{
+	size_t cost = subtree->prep->removal_cost;
+
+	return cost <= subtree->limits.cost_max && (subtree->txn_size <= subtree->txn_size_max ||
+						    cost <= subtree->limits.large_cost_max);
+}
+
 static bool add_path(void *data, struct bytes path)
 {
 	struct subtree *subtree = data;
@@ -83,7 +97,11 @@ static bool add_path(void *data, struct bytes path)
 				  sizeof(*subtree->paths));
 	subtree->paths[subtree->count++] = blob_new(path);
 	subtree->txn_size += DELETE_SIZE + bytes_size(path);
-	return subtree->txn_size <= subtree->txn_size_max;
+	subtree->prep->removal_cost += ZNODE_COST + PATH_COPIES * bytes_size(path);
+	if (!fits(subtree))
+		return false;
+	subtree->prep->removal_count++;
+	return true;
 }
 
 /* The client needs READ too, since it could not remove the children one by one without it. */
@@ -94,7 +112,7 @@ static enum zk_code add_children(struct prep *prep, const struct prep_request *r
 	enum zk_code code;
 
 	if (prep->checked_size + prep->walked_size > AUTH_CHECKED_SIZE_MAX)
-		return prep_refuse_at(prep, PREP_LIMIT_ACL_CHECKS, subtree->top, ZK_NOTEMPTY);
+		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_SIZE, subtree->top, ZK_NOTEMPTY);
 	code = prep_find_permitted(prep, request, path, ZK_PERM_DELETE, &znode);
 	if (code != ZK_OK || znode.child_count == 0)
 		return code;
@@ -105,8 +123,8 @@ static enum zk_code add_children(struct prep *prep, const struct prep_request *r
 		return ZK_NOTEMPTY;
 	prep->walked_size += (VISIT_SIZE + bytes_size(path)) *
 			     overlay_visit_children(&prep->overlay, path, add_path, subtree);
-	if (subtree->txn_size > subtree->txn_size_max)
-		return prep_refuse_at(prep, PREP_LIMIT_TXN_SIZE, subtree->top, ZK_NOTEMPTY);
+	if (!fits(subtree))
+		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_SIZE, subtree->top, ZK_NOTEMPTY);
 	return ZK_OK;
 }
 
@@ -127,6 +145,8 @@ static enum zk_code remove_descendants(struct prep *prep, const struct prep_requ
 {
 	/* An operation's record is less than twice as large as its request, but for "auth" ACLs. */
 	struct subtree subtree = {
+		.prep = prep,
+		.limits = prep->config.removal_limits(prep->config.removal_data),
 		.top = remove->path,
 		.count_max = remove->limit,
 		.txn_size = RESERVED_SIZE + prep->parts.size + 2 * rest_size,
@@ -134,9 +154,14 @@ static enum zk_code remove_descendants(struct prep *prep, const struct prep_requ
 	};
 	enum zk_code code = ZK_OK;
 
+	/* The sender of a lone removal can delete in small steps instead, which delay nobody. */
+	if (request->opcode != ZK_OP_MULTI)
+		subtree.limits.large_cost_max = 0;
 	(void)add_path(&subtree, remove->path); /* no limit applies to a leaf */
 	for (size_t at = 0; code == ZK_OK && at < subtree.count; at++)
 		code = add_children(prep, request, &subtree, blob_bytes(subtree.paths[at]));
+	if (code == ZK_OK && fits(&subtree) && subtree.txn_size > prep->parts.size_max)
+		prep->parts.size_max = (size_t)number_min((int64_t)subtree.txn_size, TXN_SIZE_MAX);
 	for (size_t at = subtree.count - 1; code == ZK_OK && at > 0; at--)
 		append_delete(prep, request->zxid, blob_bytes(subtree.paths[at]));
 	for (size_t at = 0; at < subtree.count; at++)

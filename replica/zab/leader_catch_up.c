@@ -1,5 +1,6 @@
 /* How a leader brings one learner to its own state: DIFF, TRUNC or SNAP, and then NEWLEADER. */
 #include "replica/zab/election_votes.h"
+#include "replica/zab/large_txn.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 
@@ -202,7 +203,8 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
 		refuse_alone(zab, learner);
 	} else if (standing == ZAB_COPY || standing == ZAB_DAMAGED ||
-		   !suspect_may_send_log(zab, learner) || !leader_sync_by_log(zab, learner)) {
+		   large_txn_prevents_diff(zab, learner) || !suspect_may_send_log(zab, learner) ||
+		   !leader_sync_by_log(zab, learner)) {
 		offer_snapshot(zab, learner);
 	}
 }

@@ -14,6 +14,7 @@ zab_sources = \
 	%D%/handover.c %D%/handover.h \
 	%D%/health.c %D%/health.h \
 	%D%/heartbeat.c %D%/heartbeat.h \
+	%D%/large_txn.c %D%/large_txn.h \
 	%D%/leader.c \
 	%D%/leader_broadcast.c \
 	%D%/leader_catch_up.c \

@@ -207,6 +207,7 @@ void zab_config_init(struct zab_config *config)
 		.init_limit = 10,
 		.sync_limit = 5,
 		.data_size_max = 1048575 + 1024 * 1024,
+		.common_txn_size_max = SIZE_MAX,
 		.history_size_max = 32 * 1024 * 1024,
 		.history_count_max = 100000,
 		.pinned_size_max = 256 * 1024 * 1024,

@@ -97,9 +97,10 @@ struct zab_config {
 	/* In ms; 0: the defaults of election.h and leader.c, and no pause. */
 	msec_t resend_min_ms; /* between the notifications of an election */
 	msec_t resend_max_ms;
-	msec_t followers_wait_ms; /* of a new leader for enough followers */
-	msec_t observer_pause_ms; /* before an observer that has lost its leader looks for one */
-	uint32_t data_size_max;   /* of the data in a packet of an unknown peer */
+	msec_t followers_wait_ms;   /* of a new leader for enough followers */
+	msec_t observer_pause_ms;   /* before an observer that has lost its leader looks for one */
+	uint32_t data_size_max;     /* of the data in a packet of an unknown peer */
+	size_t common_txn_size_max; /* Every release accepts this size (large_txn.h). */
 	/* History that is kept in memory below the tree's zxid, for a DIFF. */
 	size_t history_size_max;
 	size_t history_count_max;

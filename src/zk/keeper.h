@@ -11,8 +11,8 @@
  *
  * Detection. A client reads ZK_KEEPER_FLAGS_PATH with getData, once for each connection and without
  * its chroot. Feature n is the bit 0x80 >> n % 8 of byte n / 8. The offer holds until the
- * connection ends. The paths below are not znodes, and their czxid is 0. zkfsd does not have them
- * while a real znode /keeper exists.
+ * connection ends. The paths below are not znodes, and their czxid is 0. A real znode hides the
+ * path that it has. ClickHouse believes real flags, so their reader counts as offered all features.
  *
  *	opcode             request                                reply
  *	filteredList       path, watch, byte filter               names, Stat
@@ -40,15 +40,16 @@
  * These come with ZK_FEATURE_MAX_REQUEST_SIZE. Their values are decimal, and count the 4 length
  * bytes. The first limits a multiRead in Keeper's form, which ClickHouse never splits. The second
  * is zkfsd's own, and limits all other requests. ClickHouse knows only the first, so a request
- * between the two fails with BADARGUMENTS on a connection that has read it.
+ * between the two fails with BADARGUMENTS on a connection that has read the flags. A server also
+ * refuses a frame above half of its memory for clients. It does not announce that limit, which
+ * changes, and which it could not report if ClickHouse enforced it.
  */
 #define ZK_KEEPER_REQUEST_SIZE_PATH ZK_KEEPER_PATH "/max_request_size"
 #define ZK_KEEPER_SIZE_PATH         ZK_KEEPER_PATH "/max_write_size"
 
 /*
- * zkfsd accepts frames of this size, or of jute.maxbuffer if that is more, on a connection that was
- * offered ZK_FEATURE_MULTI_READ. ClickHouse reads up to 65,409 keys of a KeeperMap at once. There,
- * the checkStats of a multi and the Stat of a setACLIf do not count towards jute.maxbuffer.
+ * On a connection that was offered ZK_FEATURE_MULTI_READ, the checkStats of a multi and the Stat of
+ * a setACLIf do not count towards jute.maxbuffer, unless the frame exceeds this size.
  */
 enum { ZK_KEEPER_FRAME_SIZE_MAX = 16 << 20 };
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Runs a workload in ClickHouse (the package chdb-core), and prints the results of its queries.
+"""Runs a workload in ClickHouse (the package chdb or chdb-core), and prints its results.
 
 Run it in an empty directory, in a network namespace that has only loopback. ClickHouse prefers
 the first of the servers. It reaches them through a relay, which writes a line to the file
@@ -19,6 +19,7 @@ import struct
 import sys
 import time
 
+import keeper
 import proxy
 
 PING = 11
@@ -98,12 +99,16 @@ def until_deadline():
 
 
 class ClickHouse:
-    def __init__(self, bucket_port, retries):
+    def __init__(self, server, bucket_port, retries):
         # chdb/__init__.py must not run: it closes a connection, which shuts S3Queue down for good.
         sys.modules["chdb"] = importlib.util.module_from_spec(importlib.util.find_spec("chdb"))
         self.connection = importlib.import_module("chdb._chdb").connect("data?config-file=ch.xml")
         self.bucket = f"http://127.0.0.1:{bucket_port}/bucket"
+        self.server_port = server.split(":")[1]
         self.retries = retries
+        # That release of chdb never finishes a DROP in its default database.
+        if self.query("select version()").startswith('"25.8.'):
+            self.show("create database plain engine = Memory", "use plain")
 
     def query(self, sql):
         for _ in until_deadline():
@@ -132,16 +137,30 @@ def keeper_map(ch):
     ch.show("select * from map where k in (3, 4, 5, 1000) order by k", "drop table map sync")
 
 
-def queue(ch, mode):
+def queue(ch, mode, before_drop=lambda: None):
     ch.show(f"create table queue (file UInt64, row UInt64) "
             f"engine = S3Queue('{ch.bucket}/*.csv', NOSIGN, CSV) "
-            f"settings mode = '{mode}', keeper_path = '/clickhouse/queue'",
+            f"settings mode = '{mode}', keeper_path = '/clickhouse/queue', "
+            "tracked_files_limit = 1000000",
             "create table sink (file UInt64, row UInt64) engine = MergeTree order by file",
             "create materialized view pump to sink as select * from queue")
     for _ in until_deadline():
         if int(ch.query("select uniqExact(file) from sink")) == len(FILES):
             break
-    ch.show("drop table pump sync", "drop table queue sync", "select * from sink order by all")
+    before_drop()
+    ch.show("drop table pump sync", "drop table queue sync", "select * from sink order by all",
+            "drop table sink sync")
+
+
+def large_queue(ch):
+    """A queue with 30,000 records is dropped. The next one must load the same files again."""
+    def add_records():
+        zk = keeper.Client(ch.server_port)
+        zk.make(*(f"/clickhouse/queue/processed/{10 ** 19 + n:030}" for n in range(30000)))
+
+    queue(ch, "unordered", add_records)
+    keeper.equal(keeper.Client(ch.server_port)(keeper.exists("/clickhouse/queue")), keeper.NONODE)
+    queue(ch, "unordered")
 
 
 def serial(ch):
@@ -167,16 +186,22 @@ def oversized(ch):
 
 
 def large_map(ch):
-    """The select reads more than 1 MiB of paths in one request."""
-    create_map(ch)
-    for first in range(0, 60000, 5000):
-        ch.show(f"insert into map select number, 'v' from numbers({first}, 5000)")
+    """The select reads more than 16 MiB of paths in one request."""
+    ch.show("create table map (k String, v String) engine = KeeperMap('/map') primary key k")
+    for first in range(0, 66000, 2000):
+        ch.show("insert into map select leftPad(toString(number), 170, 'k'), 'v' "
+                f"from numbers({first}, 2000)")
     ch.show("select sum(length(v)) from map settings max_threads = 1")
+    # A DROP would take one round trip for each key.
+    zk, top = keeper.Client(ch.server_port), "/clickhouse/maps/map/data"
+    deletes = [keeper.delete(f"{top}/{name}") for name in zk(keeper.children(top))[0]]
+    for first in range(0, len(deletes), 2000):
+        zk(keeper.multi(*deletes[first:first + 2000]))
 
 
 WORKLOADS = {"map": keeper_map, "serial": serial, "replicated": replicated, "oversized": oversized,
              "large_map": large_map, "ordered": lambda ch: queue(ch, "ordered"),
-             "unordered": lambda ch: queue(ch, "unordered")}
+             "unordered": lambda ch: queue(ch, "unordered"), "large_queue": large_queue}
 
 
 def serve_bucket():
@@ -198,8 +223,8 @@ def write_config(ports, settings):
         </clickhouse>""")
 
 
-def work(workload, bucket_port, retries):
-    ch = ClickHouse(bucket_port, retries)
+def work(workload, server, bucket_port, retries):
+    ch = ClickHouse(server, bucket_port, retries)
     with contextlib.closing(ch.connection):
         WORKLOADS[workload](ch)
 
@@ -217,7 +242,7 @@ def main():
     write_config(map(recorder.relay, args.servers), args.settings)
     # ClickHouse has its own process, so that it can't block the relay by holding Python's lock.
     client = multiprocessing.get_context("spawn").Process(
-        target=work, args=(args.workload, serve_bucket(), any(args.kill)))
+        target=work, args=(args.workload, args.servers[0], serve_bucket(), any(args.kill)))
     client.start()
     client.join()
     return client.exitcode

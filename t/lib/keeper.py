@@ -208,6 +208,17 @@ class Client:
             equal(self(multi(*(create(path, **options) for path in batch))),
                   [(1, path) for path in batch])
 
+    def make_directory(self, top, count, path_size=1000):
+        self.make(top, *(f"{top}/{n:0{path_size - len(top) - 1}}" for n in range(count)))
+
+    def drop(self, top):
+        """Remove a subtree as ClickHouse 25.8 removes an S3Queue. Return whether that worked."""
+        before, result, after = self.pipeline(exists(top), multi(remove_all(top)), exists(top))
+        assert before != NONODE
+        equal((result, after),
+              ([(503, None)], NONODE) if after == NONODE else ([(-1, NOTEMPTY)], before))
+        return after == NONODE
+
     def flags(self):
         result = self(get("/keeper/feature_flags"))
         bits = "" if result == NONODE else "".join(f"{ord(byte):08b}" for byte in result[0])

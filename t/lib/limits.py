@@ -192,6 +192,11 @@ def hit_transaction_size():
     assert count() == 2
 
 
+def hit_removal_size():
+    session().do(create(b"/queue"), *(create(b"/queue/%0100000d" % n) for n in range(11)),
+                 multi([(503, string(b"/queue") + number(-1))]))
+
+
 def hit_acl_checks():
     client = session()
     client.do(create(b"/acl", entries=ANYONE + [(1, b"digest", b"u" * MB + b":h")]))

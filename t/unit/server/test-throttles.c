@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "replica/server/bucket.h"
+#include "replica/server/keeper.h"
+#include "replica/server/proposal.h"
 #include "src/zk/opcode.h"
 #include "t/unit/lib/sample-request.h"
 #include "t/unit/server/server-fixture.h"
@@ -258,6 +260,121 @@ static void recursive_removes_wait_while_earlier_ones_have_walked_far(void **sta
 	buf_release(&record);
 }
 
+/* ---- the memory for clients, which can shrink at run time ---- */
+
+static void make_directory(struct fake_driver *driver, const char *top, int child_count)
+{
+	char path[32];
+
+	fake_create(driver, 1, top, "", ZK_PERSISTENT);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	for (int i = 0; i < child_count; i++) {
+		(void)snprintf(path, sizeof(path), "%s/%d", top, i); /* it fits */
+		fake_create(driver, 1, path, "", ZK_PERSISTENT);
+		assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	}
+}
+
+static void remove_all(struct fake_driver *driver, connection_id_t id, const char *top)
+{
+	struct buf record = fake_record();
+
+	sample_request_write(&record, ZK_OP_REMOVE_RECURSIVE, top);
+	fake_request(driver, id, ZK_OP_REMOVE_RECURSIVE, &record);
+	buf_release(&record);
+}
+
+static void removals_that_fit_in_the_memory_take_turns(void **state)
+{
+	struct fake_driver *driver = *state;
+
+	fake_connect(driver, 1);
+	fake_connect(driver, 2);
+	make_directory(driver, "/a", 100);
+	make_directory(driver, "/b", 100);
+	driver->server->config.memory_size_max = 50000;
+	remove_all(driver, 1, "/a");
+	assert_int_equal(fake_take_code(driver, 1), ZK_NOTEMPTY);
+	driver->server->config.memory_size_max = 100000;
+	driver->is_slow = true;
+	remove_all(driver, 1, "/a");
+	remove_all(driver, 2, "/b");
+	assert_true(driver->connections[2].is_paused);
+	fake_commit_all(driver);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	assert_int_equal(fake_take_code(driver, 2), ZK_OK);
+}
+
+static msec_t endless_patience_ms(void *data)
+{
+	return INT64_MAX;
+}
+
+static void a_large_removal_leaves_no_memory_or_raised_limit_behind(void **state)
+{
+	enum { BATCH_COUNT = 20, BATCH_SIZE = 1000 };
+	static char names[BATCH_SIZE][128];
+	const char *paths[BATCH_SIZE + 1] = {0};
+	struct fake_driver *driver = *state;
+	struct server *server = driver->server;
+	const struct prep *prep = &server->role.proposer->prep;
+	struct buf record = fake_record();
+
+	server->config.large_txn_ms = endless_patience_ms;
+	assert_int_equal(keeper_removal_limits(server).large_cost_max, 125 << 20);
+	fake_connect(driver, 1);
+	make_directory(driver, "/a", 0);
+	for (int batch = 0; batch < BATCH_COUNT; batch++) {
+		for (int i = 0; i < BATCH_SIZE; i++) {
+			/* It fits. */
+			(void)snprintf(names[i], sizeof(names[i]), "/a/%d-%0100d", batch, i);
+			paths[i] = names[i];
+		}
+		sample_multi_write(&record, ZK_OP_CREATE, paths);
+		fake_request(driver, 1, ZK_OP_MULTI, &record);
+		assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	}
+	sample_multi_write(&record, ZK_OP_REMOVE_RECURSIVE, (const char *[]){"/a", NULL});
+	fake_request(driver, 1, ZK_OP_MULTI, &record);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	assert_int_equal(server->apply.outcome_count, BATCH_COUNT * BATCH_SIZE + 1);
+	assert_int_equal(prep->parts.size_max, txn_size_max(server->config.jute_maxbuffer));
+	assert_int_equal(prep->parts.capacity + prep->overlay.undo_capacity, 0);
+	make_directory(driver, "/a", 0);
+	assert_in_range(server->apply.outcome_capacity, 1, BATCH_SIZE);
+	buf_release(&record);
+}
+
+static void read_often(struct fake_driver *driver, size_t count, size_t memory_size)
+{
+	const char *paths[1000] = {0};
+	struct buf record = fake_record();
+
+	for (size_t i = 0; i < count; i++)
+		paths[i] = "/";
+	driver->server->config.memory_size_max = memory_size;
+	sample_multi_write(&record, ZK_OP_GET_DATA, paths);
+	fake_request(driver, 1, ZK_OP_MULTI_READ, &record);
+	buf_release(&record);
+}
+
+static void the_reply_to_a_multi_read_may_take_half_of_the_memory(void **state)
+{
+	struct fake_driver *driver = *state;
+
+	fake_connect(driver, 1);
+	read_often(driver, 100, 20000);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	read_often(driver, 400, 70000);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	driver->is_slow = true;
+	fake_create(driver, 1, "/a", "", ZK_PERSISTENT);
+	read_often(driver, 500, SIZE_MAX);
+	driver->server->config.memory_size_max = 70000;
+	fake_commit_all(driver);
+	assert_true(fake_is_closed(driver, 1));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -270,6 +387,9 @@ int main(void)
 		TEST(large_requests_in_process_have_a_maximum),
 		TEST(queued_reads_pause_a_connection_by_the_size_of_their_own_answers),
 		TEST(recursive_removes_wait_while_earlier_ones_have_walked_far),
+		TEST(removals_that_fit_in_the_memory_take_turns),
+		TEST(a_large_removal_leaves_no_memory_or_raised_limit_behind),
+		TEST(the_reply_to_a_multi_read_may_take_half_of_the_memory),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
