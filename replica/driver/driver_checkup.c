@@ -5,6 +5,7 @@
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
@@ -152,6 +153,7 @@ static void examine(struct driver_checkup *checkup)
 				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
 	result.capacity = driver->plan.capacity;
+	driver_warn_of_keeper(driver, &result);
 	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)
 		add_settings(&result, driver->config, zab);
