@@ -340,6 +340,7 @@ static void on_connected(struct mount *mount, bool new_session)
 		replica_forget_warning(mount->replica);
 	if (mount->setup == SETUP_WAITING && mount->phase < PHASE_CLOSING)
 		prepare(mount);
+	znode_probe_limits(&mount->fs);
 	if (mount->phase == PHASE_UNMOUNTED)
 		return;
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",

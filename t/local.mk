@@ -75,6 +75,7 @@ SH_TESTS = \
 	%D%/t2423-zkcli-multi.sh \
 	%D%/t2424-zkcli-configuration.sh \
 	%D%/t2426-auth-file.sh \
+	%D%/t2428-deleteall.sh \
 	%D%/t2430-past.sh \
 	%D%/t2432-revert.sh \
 	%D%/t2434-revert-counters.sh \
@@ -112,6 +113,7 @@ SH_TESTS = \
 	%D%/t3180-round-trips.sh \
 	%D%/t3181-outdated-cache.sh \
 	%D%/t3182-local-costs.sh \
+	%D%/t3184-huge-directory.sh \
 	%D%/t3200-inotify.sh \
 	%D%/t3205-bursts.sh \
 	%D%/t3210-end-of-mount.sh \

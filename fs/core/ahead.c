@@ -232,17 +232,18 @@ static void on_guessed(void *data, int32_t code, int error, struct znode *znode)
 static void guess_value(struct fs *fs, struct bytes path)
 {
 	const struct znode *znode = znode_peek(fs, path);
+	bool is_new = !znode || !znode->exists;
 
 	if (!fs->session_live || fs->ahead.unused_size >= UNUSED_SIZE_MAX)
 		return;
 	/* Of a znode that was seen before, only a value that was read and has changed is fetched.
 	 */
-	if (znode && znode->exists &&
-	    (!znode->value || (znode->known & ZNODE_DATA) || !is_worth_reading(znode)))
+	if (!is_new && (!znode->value || (znode->known & ZNODE_DATA) || !is_worth_reading(znode)))
 		return;
+	znode_get(fs, path, ZNODE_DATA, on_guessed, fs);
 	/* The list tells the type. */
-	znode_get(fs, path, znode && znode->exists ? ZNODE_DATA : ZNODE_DATA | ZNODE_CHILDREN,
-		  on_guessed, fs);
+	if (is_new)
+		znode_refresh(fs, path, ZNODE_CHILDREN);
 }
 
 /* ---- the steps of a program ---- */

@@ -31,6 +31,7 @@ fs_libfs_a_SOURCES += \
 	%D%/znode_ask.c \
 	%D%/znode_fresh.c \
 	%D%/znode_impl.h \
+	%D%/znode_limit.c \
 	%D%/znode_live.c %D%/znode_live.h \
 	%D%/znode_proof.c \
 	%D%/znode_shown.c \

@@ -374,7 +374,7 @@ void znode_forget_zxids(struct fs *fs)
 
 		znode_store_value(&fs->znodes, znode, NULL);
 		listing_drop(&fs->znodes, znode);
-		znode->children_pzxid = ZXID_OF_NOTHING;
+		znode->children_pzxid = znode->unlistable.czxid = ZXID_OF_NOTHING;
 		znode->acl.is_known = false;
 		if (znode->announced)
 			znode->announced->mzxid = ZXID_OF_NOTHING;

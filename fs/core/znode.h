@@ -40,6 +40,9 @@ struct zk_reply;
  */
 enum { ZNODE_CACHE_SIZE_MAX = 64 << 20, ZNODE_COUNT_MAX = 200000 };
 
+/* Whoever wants a longer list of children gets EFBIG. */
+enum { ZNODE_LIST_SIZE_MAX = ZNODE_CACHE_SIZE_MAX };
+
 /* How long an answer stands for what no event reports: see znode_is_recent. */
 enum { ZNODE_RECENT_MS = 1000 };
 
@@ -131,6 +134,11 @@ struct znode {
 	void *children_memory;
 	zxid_t children_pzxid; /* of the Stat that the list came with */
 	int32_t children_cversion;
+	struct {
+		zxid_t czxid;
+		uint32_t deletes;
+		bool was_refused;
+	} unlistable;             /* see znode_limit.c */
 	msec_t checked_ms;        /* loop time of the last reply about it */
 	unsigned checked_round;   /* the cache's round at that reply */
 	zxid_t checked_zxid;      /* the session's last zxid at that reply */
@@ -191,6 +199,7 @@ struct znode_cache {
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	struct znode_proof proof;
+	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;
@@ -321,6 +330,11 @@ struct znode *znode_of_hash(const struct fs *fs, uint64_t hash);
 void znode_acl_ask(struct fs *fs, struct znode *znode);
 void znode_acl_check(struct znode *znode);
 void znode_acl_drop(struct znode_cache *cache, struct znode *znode);
+
+/* ---- znode_limit.c ---- */
+
+/* The session has a new connection. Find out whether lists can be limited. */
+void znode_probe_limits(struct fs *fs);
 
 /* ---- znode_shown.c ---- */
 

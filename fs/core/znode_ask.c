@@ -11,7 +11,8 @@
  *
  * A Stat alone is asked for by CHILDREN first, as only a request that needs READ
  * shows that events will come, and as it tells the type too; by EXISTS once the
- * znode is known to be readable.
+ * znode is known to be readable. CHILDREN brings only the Stat if the list exceeds its limit.
+ * DATA takes its place for a znode that is known to be unlistable.
  *
  * Without a recursive watch each question sets a one-shot watch, and CHILDREN is
  * followed by EXISTS, so that both watches are armed. EXISTS never goes first:
@@ -30,7 +31,11 @@
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
+#include "src/zk/list_limit.h"
 #include "src/zk/path.h"
+
+/* A list that is asked for only because of its Stat has this limit. */
+enum { UNWANTED_LIST_SIZE_MAX = 1 << 20 };
 
 enum question { ASK_EXISTS = 1, ASK_DATA = 2, ASK_CHILDREN = 4 };
 
@@ -39,6 +44,7 @@ struct asking {
 	struct fs *fs;
 	struct znode *znode;
 	enum question question;
+	uint32_t list_size_max; /* It is 0 if the request has no limit. */
 	bool sets_watch;
 	bool is_arming; /* counts in cache->arming_count */
 	uint64_t id;
@@ -59,10 +65,8 @@ static unsigned parts_of(enum question question)
 }
 
 /* Run those who need nothing else; after a failure, all who need what it should have brought. */
-static void wake(struct fs *fs, struct znode *znode, enum question question, int32_t code,
-		 int error)
+static void wake(struct fs *fs, struct znode *znode, unsigned brought, int32_t code, int error)
 {
-	unsigned brought = parts_of(question);
 	struct list ready;
 
 	list_init(&ready);
@@ -119,13 +123,17 @@ static void wake_unreadable(struct fs *fs, struct znode *znode, enum question qu
 			list_append(&stat_only, at);
 		}
 	}
-	wake(fs, znode, question, ZK_NOAUTH, EACCES);
+	wake(fs, znode, parts_of(question), ZK_NOAUTH, EACCES);
 	list_splice(&znode->waiting, &stat_only);
 }
 
-static int store_answer(struct fs *fs, struct znode *znode, enum question question,
-			struct jute_reader *body)
+static int store_answer(const struct asking *asking, struct jute_reader *body, unsigned *ret_parts)
 {
+	struct fs *fs = asking->fs;
+	struct znode *znode = asking->znode;
+	enum question question = asking->question;
+	unsigned parts = parts_of(question);
+	bool is_too_long;
 	struct zk_get_children2_response children = {0};
 	struct zk_get_data_response data = {0};
 	struct zk_stat stat = {0};
@@ -142,7 +150,12 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 	if (body->error)
 		return EIO;
 
-	if (question == ASK_CHILDREN) {
+	is_too_long = bytes_size(children.children.encoded) > ZNODE_LIST_SIZE_MAX;
+	if (is_too_long || (asking->list_size_max > 0 && children.children.count < 0)) {
+		is_too_long |= asking->list_size_max == ZNODE_LIST_SIZE_MAX;
+		parts = ZNODE_STAT;
+	} else if (question == ASK_CHILDREN) {
+		znode->unlistable.was_refused = false;
 		znode_store_children(&fs->znodes, znode, &children.children);
 		znode->children_pzxid = stat.pzxid;
 		znode->children_cversion = stat.cversion;
@@ -150,24 +163,27 @@ static int store_answer(struct fs *fs, struct znode *znode, enum question questi
 		znode_store_value(&fs->znodes, znode, value_new(data.data, &stat));
 	}
 	znode_store_stat(&fs->znodes, znode, &stat);
+	if (is_too_long)
+		znode_note_unlistable(znode);
 	if (question != ASK_EXISTS)
 		znode->readable = true;
 	/* Whoever may read the znode may read its ACL, so the refusal is outdated. */
 	if (question != ASK_EXISTS && znode->acl.is_refused)
 		znode->acl.is_known = false;
-	znode->known |= parts_of(question);
+	znode->known |= parts;
 	znode->last_known = znode->known;
+	*ret_parts = parts;
 	return 0;
 }
 
 /* A question that set a one-shot watch was answered. The watch is armed if the znode exists. */
-static void note_armed(struct fs *fs, struct znode *znode, enum question question, int error,
-		       int32_t code)
+static void note_armed(struct fs *fs, struct znode *znode, enum question question, unsigned parts,
+		       int error, int32_t code)
 {
 	if (!error)
 		znode->armed |= question == ASK_CHILDREN ? ZNODE_CHILD_WATCH : ZNODE_DATA_WATCH;
 	if (!error && fs->znodes.on_seen)
-		fs->znodes.on_seen(fs, znode, parts_of(question));
+		fs->znodes.on_seen(fs, znode, parts);
 	else if (code == ZK_NONODE && fs->znodes.on_seen)
 		fs->znodes.on_seen(fs, znode, 0);
 	if (!error && znode->readable && znode->armed != ZNODE_BOTH_WATCHES)
@@ -178,8 +194,28 @@ static void note_armed(struct fs *fs, struct znode *znode, enum question questio
 		ask(fs, znode, ASK_EXISTS);
 }
 
+static bool is_list_awaited(const struct znode *znode)
+{
+	list_for_each (&znode->waiting, at)
+		if (list_item(at, struct asker, link)->missing & ZNODE_CHILDREN)
+			return true;
+	return false;
+}
+
+/* A Stat has come. Those who still wait for the list need a refusal, or another question. */
+static void pursue_list(struct fs *fs, struct znode *znode)
+{
+	if ((znode->asked & ASK_CHILDREN) || !is_list_awaited(znode))
+		return;
+	if (znode_is_unlistable(znode))
+		wake(fs, znode, ZNODE_CHILDREN, ZK_MARSHALLINGERROR, EFBIG);
+	else
+		ask(fs, znode, ASK_CHILDREN);
+}
+
 /* An answer whose ACL is missing or outdated is not passed on: the question is asked again. */
-static void wake_with_acl(struct fs *fs, struct znode *znode, enum question question)
+static void wake_with_acl(struct fs *fs, struct znode *znode, enum question question,
+			  unsigned parts)
 {
 	enum { ACL_TRIES_MAX = 32 };
 	bool fits = znode->acl.is_known;
@@ -187,10 +223,11 @@ static void wake_with_acl(struct fs *fs, struct znode *znode, enum question ques
 	if (root_is_link(fs, znode)) {
 		znode->acl_tries = 0;
 		znode->known = 0;
-		wake(fs, znode, question, ZK_NONODE, ENOENT);
+		wake(fs, znode, parts_of(question), ZK_NONODE, ENOENT);
 	} else if (fits || list_is_empty(&znode->waiting) || ++znode->acl_tries == ACL_TRIES_MAX) {
 		znode->acl_tries = 0;
-		wake(fs, znode, question, fits ? ZK_OK : ZK_MARSHALLINGERROR, fits ? 0 : EIO);
+		wake(fs, znode, parts, fits ? ZK_OK : ZK_MARSHALLINGERROR, fits ? 0 : EIO);
+		pursue_list(fs, znode);
 	} else if (!(znode->asked & question)) {
 		ask(fs, znode, question);
 	}
@@ -204,17 +241,15 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	enum question question = asking->question;
 	struct jute_reader body = reply->body;
 	bool sets_watch = asking->sets_watch && !reply->is_stale;
-	uint64_t id = asking->id;
-	msec_t sent_ms = asking->sent_ms;
+	unsigned parts = 0;
 	int32_t code = ZK_CONNECTIONLOSS;
 	int error;
 
 	fs->znodes.arming_count -= asking->is_arming;
-	free(asking);
 	znode->asked &= ~(unsigned)question;
 	if (reply->outcome == ZK_OUTCOME_LATE) {
 		/* No server for the timeout: a read is given up. */
-		client_abandon(fs->client, id);
+		client_abandon(fs->client, asking->id);
 		error = ETIMEDOUT;
 	} else {
 		error = reply_errno(reply);
@@ -226,34 +261,44 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	znode->is_kept |= reply->is_stale && error == 0;
 
 	if (error == 0)
-		error = store_answer(fs, znode, question, &body);
+		error = store_answer(asking, &body, &parts);
 	else if (code == ZK_NONODE)
 		znode_store_missing(fs, znode);
 	else if (code == ZK_NOAUTH)
 		znode->readable = false;
 	if (error == 0)
-		znode_note_confirmed(fs, znode, sent_ms);
+		znode_note_confirmed(fs, znode, asking->sent_ms);
+	free(asking);
 	if (question != ASK_EXISTS)
 		znode->refused = code == ZK_NOAUTH;
 
 	/* Keep the entry while its callbacks run. */
 	znode->use_count++;
 	if (sets_watch)
-		note_armed(fs, znode, question, error, code);
+		note_armed(fs, znode, question, parts, error, code);
 	if (!error && znode->use_count > 1 && fs->znodes.on_answered)
 		fs->znodes.on_answered(fs, znode);
 	if (code == ZK_NOAUTH && question != ASK_EXISTS && falls_back_to_exists(fs, znode))
 		wake_unreadable(fs, znode, question);
 	else if (!error)
-		wake_with_acl(fs, znode, question);
+		wake_with_acl(fs, znode, question, parts);
 	else
-		wake(fs, znode, question, code == ZK_OK ? ZK_MARSHALLINGERROR : code, error);
+		wake(fs, znode, parts_of(question), code == ZK_OK ? ZK_MARSHALLINGERROR : code,
+		     error);
 	/* Parts that no event covers are not kept. */
 	if (!znode_is_busy(znode) && !znode_is_covered(fs, znode))
 		znode->known = 0;
 	znode_unuse(fs, znode);
 	arm_next(fs);
 	znode_cache_shrink(&fs->znodes);
+}
+
+/* One-shot watches find the events in the lists. The Stat of a readable znode needs no list. */
+static uint32_t list_size_max(const struct fs *fs, const struct znode *znode)
+{
+	return fs->znodes.one_shot || znode->readable || is_list_awaited(znode)
+		       ? ZNODE_LIST_SIZE_MAX
+		       : UNWANTED_LIST_SIZE_MAX;
 }
 
 static int submit(struct fs *fs, struct asking *asking, bool watch)
@@ -269,6 +314,11 @@ static int submit(struct fs *fs, struct asking *asking, bool watch)
 		zk_request_get_children2(&request, path, watch);
 	else
 		zk_request_exists(&request, path, watch);
+	if (asking->question == ASK_CHILDREN && fs->znodes.limits_lists) {
+		asking->list_size_max = list_size_max(fs, asking->znode);
+		zk_request_limit_list(&request,
+				      (struct zk_list_limit){asking->list_size_max, false});
+	}
 	return client_submit(fs->client, &request, on_reply, asking, &asking->id);
 }
 
@@ -291,7 +341,7 @@ static void ask(struct fs *fs, struct znode *znode, enum question question)
 	free(asking);
 	znode->asked &= ~(unsigned)question;
 	znode->use_count++;
-	wake(fs, znode, question, ZK_CONNECTIONLOSS, -error);
+	wake(fs, znode, parts_of(question), ZK_CONNECTIONLOSS, -error);
 	znode_unuse(fs, znode);
 }
 
@@ -313,7 +363,7 @@ static unsigned questions_for(const struct fs *fs, const struct znode *znode, un
 		return 0; /* any answer brings the Stat */
 	if (questions == 0)
 		questions = must_ask_children_first(fs, znode) ? ASK_CHILDREN : ASK_EXISTS;
-	return questions;
+	return (questions & ASK_CHILDREN) && znode_is_unlistable(znode) ? ASK_DATA : questions;
 }
 
 void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn then, void *data)
@@ -335,6 +385,9 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 		znode_unuse(fs, znode);
 		return;
 	}
+	/* Only a new Stat can confirm the refusal. */
+	if (znode_is_unlistable(znode))
+		known = 0;
 	asker = mem_alloc(sizeof(*asker));
 	*asker = (struct asker){.missing = want & ~known, .want = want, .then = then, .data = data};
 	questions = questions_for(fs, znode, asker->missing) & ~znode->asked;
@@ -395,6 +448,8 @@ static bool arm(struct fs *fs, struct znode *znode)
 	struct asking *asking;
 	int error;
 
+	if (znode_is_unlistable(znode))
+		wanted = ZNODE_DATA_WATCH;
 	if (wanted & ~znode->armed & ZNODE_CHILD_WATCH)
 		question = ASK_CHILDREN;
 	/* A question in flight arms its watch, and its answer asks for the other one. */

@@ -40,6 +40,13 @@ void znode_note_checked(const struct fs *fs, struct znode *znode);
 /* That reply had its Stat, and the request was sent at asked_ms. */
 void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms);
 
+/* ---- znode_limit.c ---- */
+
+/* The list that belongs to the entry's Stat exceeds ZNODE_LIST_SIZE_MAX. */
+void znode_note_unlistable(struct znode *znode);
+/* Return whether the last Stat shows that this list can only have grown. */
+bool znode_is_unlistable(const struct znode *znode);
+
 /* ---- znode_proof.c ---- */
 
 /* The znode is being used. If it expires soon, ask for a proof. Nobody waits for it. */

@@ -1,9 +1,10 @@
 /* Whether a znode is shown as a file or as a directory. */
+#include <errno.h>
 #include <stdlib.h>
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
-#include "fs/core/znode.h"
+#include "fs/core/znode_impl.h"
 #include "fs/core/znode_stale.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -66,7 +67,7 @@ struct showing {
 static unsigned missing_to_show(const struct fs *fs, const struct znode *znode)
 {
 	if (znode->stat.num_children > 0 && znode->stat.num_children <= ZNODE_CONTENDERS_MAX &&
-	    !(znode->known & ZNODE_CHILDREN))
+	    !(znode->known & ZNODE_CHILDREN) && !znode_is_unlistable(znode))
 		return ZNODE_CHILDREN;
 	if (has_real_child(znode) || (znode->known & ZNODE_DATA))
 		return 0;
@@ -98,8 +99,8 @@ static void on_show(void *data, int32_t code, int error, struct znode *znode)
 	if (missing == ZNODE_CHILDREN && znode_stale_is_alone(showing->fs) &&
 	    znode->children_memory && !all_are_contenders(znode))
 		missing = 0;
-	/* A znode that may not be read is shown by its Stat alone. */
-	if (code == ZK_NOAUTH && showing->asked != ZNODE_STAT)
+	/* A znode that may not be read, or can't be listed, is shown by its Stat alone. */
+	if ((code == ZK_NOAUTH || error == EFBIG) && showing->asked != ZNODE_STAT)
 		missing = ZNODE_STAT;
 	showing->asked = missing;
 	if (missing) {

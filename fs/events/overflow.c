@@ -1,5 +1,6 @@
 #include "fs/events/overflow.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "fs/core/announced.h"
@@ -98,6 +99,11 @@ static void on_list(void *data, int32_t code, int error, struct znode *znode)
 	marked->asking = false;
 	if (code == ZK_NONODE || !marked->dir->attached) {
 		end(marked); /* the DELETED of dir itself is raised */
+		return;
+	}
+	/* No list will come. The names that were left out are lost, but new events get through. */
+	if (error == EFBIG) {
+		end(marked);
 		return;
 	}
 	if (error) {

@@ -5,6 +5,7 @@
 #include "replica/server/read.h"
 #include "replica/tree/request.h"
 #include "replica/tree/tree_bound.h"
+#include "src/zk/list_limit.h"
 #include "src/zk/opcode.h"
 
 typedef size_t estimate_fn(const struct server *server, const struct connection *connection,
@@ -156,11 +157,18 @@ size_t read_estimate(const struct server *server, const struct connection *conne
 size_t read_guess(const struct server *server, const struct connection *connection,
 		  const struct client_request *request)
 {
+	struct zk_list_limit limit;
+	size_t size;
+
 	if (request->opcode == ZK_OP_MULTI_READ)
 		return estimate_multi(server, connection, request->body, guess_znode);
 	if (request->opcode == ZK_OP_GET_EPHEMERALS)
 		return read_estimate(server, connection, request);
 	if (!zk_opcode_is(request->opcode, ZK_OPCODE_READ))
 		return 0;
-	return guess_znode(server, connection, request->opcode, path_of(request->body));
+	size = guess_znode(server, connection, request->opcode, path_of(request->body));
+	if (request->opcode == ZK_OP_GET_CHILDREN2 && zk_list_limit_read(request->body, &limit) &&
+	    size > limit.size_max)
+		return limit.size_max;
+	return size;
 }

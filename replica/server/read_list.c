@@ -8,6 +8,7 @@
 #include "src/base/endian.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
+#include "src/zk/list_limit.h"
 
 /* A byte that one of Keeper's lists copies counts as so many examined ones. */
 enum { COPY_WEIGHT = 4 };
@@ -80,6 +81,41 @@ static void write_all_names(struct read *read, const struct znode *znode)
 		return;
 	}
 	last_listing_write(&read->server->last_listing, znode, read->server->now_ms, read->out);
+	note_listing(read, count, read->out->size - begin);
+}
+
+/* ---- the children within a client's limit (src/zk/list_limit.h) ---- */
+
+static size_t count_within_limit(const struct read *read, const struct znode *znode)
+{
+	const struct znode *child = NULL;
+	struct zk_list_limit limit;
+	size_t count = 0, size = 0;
+
+	if (read->opcode != ZK_OP_GET_CHILDREN2 || !zk_list_limit_read(read->body, &limit))
+		return znode_child_count(znode);
+	for (; (child = znode_next_child(znode, child)); count++) {
+		size += sizeof(int32_t) + child->name_size;
+		if (size > limit.size_max)
+			return limit.wants_part ? count + (count == 0) : 0;
+	}
+	return count;
+}
+
+static void write_first_names(struct read *read, const struct znode *znode, size_t count)
+{
+	const struct znode *child = NULL;
+	size_t begin = read->out->size;
+
+	if (count == znode_child_count(znode)) {
+		write_all_names(read, znode);
+		return;
+	}
+	jute_write_int(read->out, count > 0 ? (int32_t)count : -1);
+	for (size_t i = 0; i < count; i++) {
+		child = znode_next_child(znode, child);
+		jute_write_ustring(read->out, znode_name(child));
+	}
 	note_listing(read, count, read->out->size - begin);
 }
 
@@ -167,7 +203,7 @@ enum zk_code read_children(struct read *read, int32_t opcode, const struct reque
 	if (query->watch)
 		watching_register(read->server, read->connection, WATCH_CHILD, query->path);
 	if (is_plain)
-		write_all_names(read, znode);
+		write_first_names(read, znode, count_within_limit(read, znode));
 	else
 		write_names(read, znode, query->filter);
 	if (opcode != ZK_OP_GET_CHILDREN)

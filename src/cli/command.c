@@ -375,7 +375,7 @@ int command_read_input(struct shell *shell, struct buf *ret_input)
 	char piece[1 << 16];
 	ssize_t size = 1;
 
-	buf_init(ret_input, CLIENT_REPLY_SIZE_MAX);
+	buf_init(ret_input, ZK_CLIENT_BYTES_MAX);
 	if (shell->multi)
 		return shell_fail(shell,
 				  "-i can't be used, because standard input holds the transaction");

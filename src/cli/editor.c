@@ -25,6 +25,7 @@ enum {
 	KEY_DRAW_AGAIN = 0x1e,
 	KEY_EMPTY_LINE = 0x1f,
 	NAMES_SHOWN_MAX = 100,
+	CHILDREN_MAX = 100000, /* A key press must not make the server list more. */
 	PROMPT_WAIT_MS = 500,
 };
 
@@ -140,6 +141,23 @@ static void find_commands(struct bytes prefix, struct words *names)
 			words_add(names, bytes_of_text(command->name));
 }
 
+static int32_t count_children(struct session *session, struct bytes path)
+{
+	struct zk_stat stat = {0};
+	struct zk_request request;
+	struct answer answer;
+	char *inside = bytes_dup(path);
+	char *whole = session_path(session, inside);
+
+	zk_request_exists(&request, bytes_of_text(whole), false);
+	if (session_ask(session, &request, &answer) == ZK_OK)
+		zk_stat_read(&answer.body, &stat);
+	answer_release(&answer);
+	free(whole);
+	free(inside);
+	return stat.num_children;
+}
+
 static void find_children(struct session *session, struct bytes parent, struct bytes prefix,
 			  struct words *names)
 {
@@ -195,17 +213,6 @@ static int count_letters(struct bytes text)
 	return count == (size_t)-1 ? text.size : (int)count;
 }
 
-static bool has_children(struct shell *shell, const char *path)
-{
-	struct words children = {0};
-	size_t count;
-
-	find_children(shell->session, bytes_of_text(path), bytes_of_text(""), &children);
-	count = children.count;
-	words_release(&children);
-	return count > 0;
-}
-
 /* A quote that the user has opened and not closed is left to the user. */
 static bool needs_quotes(struct editor *editor, const struct completion *completion,
 			 const char *path)
@@ -253,7 +260,8 @@ static unsigned char insert(struct editor *editor, const struct completion *comp
 
 	if (is_done && completion->is_path && needs_quotes(editor, completion, word))
 		is_done = quote(editor, completion, word,
-				is_unique && !has_children(editor->shell, word));
+				is_unique && count_children(editor->shell->session,
+							    bytes_of_text(word)) == 0);
 	else if (size > 0)
 		(void)el_insertstr(editor->line,
 				   word + completion->word.size); /* unless it is full */
@@ -280,7 +288,8 @@ static unsigned char complete(EditLine *line, int key)
 		find_commands(name, &names);
 	} else if (completion.is_path && may_ask(editor->shell)) {
 		completion_split(completion.word, &parent, &name);
-		find_children(editor->shell->session, parent, name, &names);
+		if (count_children(editor->shell->session, parent) <= CHILDREN_MAX)
+			find_children(editor->shell->session, parent, name, &names);
 	}
 	if (names.count > 0)
 		result = insert(editor, &completion, &names, bytes_size(name));

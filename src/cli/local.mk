@@ -6,6 +6,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_acl.c \
 	%D%/command_compare.c \
 	%D%/command_config.c \
+	%D%/command_deleteall.c \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \
 	%D%/command_erase.c \

@@ -197,6 +197,7 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 			   .frame_size_max = shell->profile->frame_size_max,
 			   .takes_read_only = settings->takes_read_only,
 			   .begins_with_first = strcmp(shell->server, shell->config.server) == 0,
+			   .waits_for_long_replies = true,
 			   .onexpire = ZK_ONEXPIRE_FAIL,
 			   .tls = shell->profile->tls,
 			   .sasl = shell->profile->sasl,

@@ -17,6 +17,8 @@
 enum {
 	/* Beyond it no more requests are handed to the connection: they wait in the session. */
 	OUTPUT_PAUSE_SIZE = 1 << 20,
+	/* The greeting of another protocol must not pass for the length of a huge reply. */
+	FIRST_FRAME_SIZE_MAX = 64 << 20,
 	/* Only a bound: the session itself gives up a try earlier. */
 	CONNECT_TIMEOUT_MS = 600000,
 	/* Each standby has request ids of its own: 2 to this power of them. */
@@ -41,6 +43,7 @@ struct client {
 	char *server_principal;
 	struct steps *steps;  /* of SASL on this connection; NULL: none yet, or without it */
 	bool sasl_has_failed; /* on this connection */
+	bool waits_for_long_replies;
 	size_t output_size_max;
 	char *server;
 	char *last_error;
@@ -159,11 +162,20 @@ static void on_frame(struct conn *conn, struct bytes frame, void *data)
 	struct client *client = data;
 	int error = zk_client_received(client->session, frame, loop_now_ms(client->loop));
 
+	conn_raise_frame_size_max(conn, CLIENT_REPLY_SIZE_MAX);
 	if (error == -EACCES)
 		note_error(client, "the server requires an authentication scheme that this client "
 				   "does not use (enforce.auth.schemes, SASL)");
 	else if (error < 0)
 		note_error(client, "the server's answer is not in the ZooKeeper protocol");
+}
+
+static void on_input_kept(struct conn *conn, void *data)
+{
+	struct client *client = data;
+
+	if (client->waits_for_long_replies)
+		zk_client_receiving(client->session, loop_now_ms(client->loop));
 }
 
 static void on_closed(struct conn *conn, int error, void *data)
@@ -188,6 +200,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 static const struct conn_callbacks conn_callbacks = {
 	.on_connected = on_connected,
 	.on_frame = on_frame,
+	.on_input_kept = on_input_kept,
 	.on_closed = on_closed,
 };
 
@@ -197,7 +210,7 @@ static void connect_to(struct client *client, size_t server_at)
 {
 	const struct zk_server *server = &client->servers.servers[server_at];
 	const struct conn_options options = {
-		.frame_size_max = CLIENT_REPLY_SIZE_MAX,
+		.frame_size_max = FIRST_FRAME_SIZE_MAX,
 		.output_size_max = client->output_size_max,
 		.callbacks = &conn_callbacks,
 		.tls = server_at == 0 ? client->first_tls : client->tls,
@@ -333,6 +346,7 @@ static struct client *make_client(struct loop *loop, const struct zk_servers *se
 	int err;
 
 	client->loop = loop;
+	client->waits_for_long_replies = options->waits_for_long_replies;
 	client->tls = options->tls;
 	client->first_tls = options->first_tls ? options->first_tls : options->tls;
 	client->login = options->sasl;

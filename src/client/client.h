@@ -27,17 +27,15 @@
  */
 struct client;
 
-/*
- * A reply's frame can be longer than a request's may be (a directory of many
- * names); beyond this the connection is given up.
- */
-enum { CLIENT_REPLY_SIZE_MAX = 64 << 20 };
+/* No reply of a zkfsd is larger. A larger one ends the connection. */
+enum { CLIENT_REPLY_SIZE_MAX = 1 << 30 };
 
 struct client_options {
 	msec_t timeout_ms;     /* 0: ZK_CLIENT_TIMEOUT_DEFAULT_MS */
 	size_t frame_size_max; /* jute.maxbuffer of the server; 0: as in struct zk_client_options */
 	enum zk_onexpire onexpire;
 	bool hard;
+	bool waits_for_long_replies;   /* see zk_client_receiving */
 	bool begins_with_first;        /* of the servers, the first is tried before all others */
 	bool takes_read_only;          /* as in zk/client.h */
 	uint64_t seed;                 /* 0: one of its own, from the system */

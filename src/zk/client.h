@@ -304,6 +304,11 @@ void zk_client_disconnected(struct zk_client *client, msec_t now_ms);
  * treats it as a loss.
  */
 int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_ms);
+/*
+ * A part of a frame has come, which counts as a sign of life. Events may wait behind that frame, so
+ * an owner whose cache relies on zk_client_last_heard must not call this.
+ */
+void zk_client_receiving(struct zk_client *client, msec_t now_ms);
 
 /*
  * What has become of AUTHENTICATE, at any later time; ignored once the connection has ended.

@@ -206,6 +206,11 @@ static bool is_progress(const struct zk_client *client, struct jute_reader reade
 	return list_is_empty(&client->flight) || jute_read_int(&reader) != ZK_XID_PING;
 }
 
+void zk_client_receiving(struct zk_client *client, msec_t now_ms)
+{
+	client->last_heard_ms = now_ms;
+}
+
 int zk_client_received(struct zk_client *client, struct bytes frame, msec_t now_ms)
 {
 	struct jute_reader reader;

@@ -26,6 +26,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/jute.c %D%/jute.h \
 	%D%/keeper.c %D%/keeper.h \
 	%D%/largest.c %D%/largest.h \
+	%D%/list_limit.c %D%/list_limit.h \
 	%D%/load.c %D%/load.h \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/past.c %D%/past.h \

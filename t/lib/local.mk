@@ -18,6 +18,7 @@ EXTRA_DIST += \
 	%D%/history-model.py \
 	%D%/holders.py \
 	%D%/hosts.sh \
+	%D%/huge.py %D%/huge.sh \
 	%D%/inherit.py \
 	%D%/keeper-model.py \
 	%D%/keeper.py \

@@ -1,0 +1,368 @@
+/*
+ * deleteall works in rounds, so that neither the server nor zkcli holds a huge list or transaction.
+ * A round surveys a part of the subtree, and deletes it in batches, children first. The first
+ * survey also shows whether one removeRecursive can do all the work.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "src/base/mem.h"
+#include "src/base/number.h"
+#include "src/cli/command.h"
+#include "src/zk/code.h"
+#include "src/zk/list_limit.h"
+#include "src/zk/path.h"
+#include "src/zk/unreported.h"
+
+enum {
+	BATCH_DEFAULT = 1000,
+	BATCHES_AT_ONCE = 10,
+	LISTS_AT_ONCE = 128,
+	LIST_SIZE_MAX = 256 << 10,
+	ROUND_COUNT_MAX = 100000,
+	DELETE_SIZE = 16, /* A transaction needs this much for a delete, besides its path. */
+	PROGRESS_INTERVAL_MS = 200,
+};
+
+enum listed { LISTED_NOTHING, LISTED_PART, LISTED_ALL };
+
+struct place {
+	char *path; /* whole */
+	enum listed listed;
+	/* The first list sets this, so a client that keeps creating can't prolong the work. */
+	int64_t children_left;
+};
+
+struct places {
+	struct place *items;
+	size_t count, capacity;
+};
+
+struct deletion {
+	struct shell *shell;
+	struct session *session;
+	size_t batch_count_max;
+	bool limits_lists;
+	struct places stack; /* A znode lies below its children. */
+	struct places round; /* The round deletes these, in this order. */
+	size_t seen_count, seen_size;
+	size_t known_count;      /* It includes the children that only a Stat has shown. */
+	const char *failed_path; /* The survey could not list this znode of the stack. */
+	int32_t failed_code;
+	size_t deleted_count;
+	bool shows_progress;
+	msec_t shown_ms; /* It is 0 while the terminal shows no progress. */
+};
+
+static void push(struct places *places, char *path)
+{
+	places->items =
+		mem_grow(places->items, places->count, &places->capacity, sizeof(*places->items));
+	places->items[places->count++] = (struct place){.path = path};
+}
+
+static void release_places(struct places *places)
+{
+	for (size_t i = 0; i < places->count; i++)
+		free(places->items[i].path);
+	free(places->items);
+	*places = (struct places){0};
+}
+
+static const struct zk_client *client_of(const struct deletion *deletion)
+{
+	return client_session(session_client(deletion->session));
+}
+
+/* ---- progress ---- */
+
+static void show_progress(struct deletion *deletion)
+{
+	msec_t now_ms = loop_now_ms(&deletion->shell->loop);
+
+	if (!deletion->shows_progress ||
+	    (deletion->shown_ms && now_ms - deletion->shown_ms < PROGRESS_INTERVAL_MS))
+		return;
+	deletion->shown_ms = now_ms;
+	fprintf(stderr, "\rDeleted %zu of at least %zu znodes", deletion->deleted_count,
+		deletion->known_count);
+}
+
+static void end_progress(const struct deletion *deletion)
+{
+	if (deletion->shown_ms)
+		fputs("\r\033[K", stderr);
+}
+
+/* ---- the survey ---- */
+
+static bool may_limit_lists(struct session *session)
+{
+	struct zk_request request;
+	struct answer answer;
+	int32_t code;
+
+	zk_request_unreported(&request);
+	code = session_ask(session, &request, &answer);
+	answer_release(&answer);
+	return code == ZK_OK;
+}
+
+static void discover(struct deletion *deletion, char *path)
+{
+	deletion->seen_count++;
+	deletion->seen_size += DELETE_SIZE + strlen(path);
+	push(&deletion->stack, path);
+}
+
+static int32_t take_list(struct deletion *deletion, struct place *place, struct answer *answer)
+{
+	struct zk_get_children2_response list;
+	struct bytes parent = bytes_of_text(place->path), name;
+
+	place->listed = LISTED_ALL;
+	if (session_wait(deletion->session, answer) != ZK_OK)
+		return answer->code == ZK_NONODE ? ZK_OK : answer->code;
+	zk_get_children2_response_read(&answer->body, &list);
+	if (answer->body.error)
+		return ZK_MARSHALLINGERROR;
+	if (place->children_left == 0) {
+		place->children_left = number_max(list.stat.num_children, 0);
+		deletion->known_count += (size_t)place->children_left;
+	}
+	place->children_left -= list.children.count;
+	if (list.children.count < list.stat.num_children && list.children.count > 0 &&
+	    place->children_left > 0)
+		place->listed = LISTED_PART;
+	for (size_t at = 0; jute_strings_next(&list.children, &at, &name);)
+		discover(deletion, zk_path_join(parent, name)); /* this moves the place */
+	return ZK_OK;
+}
+
+static void ask_list(struct deletion *deletion, const char *path, struct answer *answer)
+{
+	struct zk_request request;
+
+	zk_request_get_children2(&request, bytes_of_text(path), false);
+	if (deletion->limits_lists)
+		zk_request_limit_list(&request, (struct zk_list_limit){LIST_SIZE_MAX, true});
+	session_begin(deletion->session, &request, answer);
+}
+
+/* List the top of the stack, and with it the unlisted znodes that lie right below it. */
+static void list_top(struct deletion *deletion)
+{
+	struct places *stack = &deletion->stack;
+	struct answer answers[LISTS_AT_ONCE];
+	size_t top = stack->count - 1, count = 0, size = 0;
+
+	do {
+		ask_list(deletion, stack->items[top - count].path, &answers[count]);
+		size += strlen(stack->items[top - count].path);
+	} while (++count < LISTS_AT_ONCE && count <= top && size < LIST_SIZE_MAX &&
+		 stack->items[top - count].listed == LISTED_NOTHING);
+	for (size_t i = 0; i < count; i++) {
+		if (deletion->failed_code == ZK_OK) {
+			deletion->failed_path = stack->items[top - i].path;
+			deletion->failed_code =
+				take_list(deletion, &stack->items[top - i], &answers[i]);
+		}
+		session_abandon(deletion->session, &answers[i]);
+		answer_release(&answers[i]);
+	}
+}
+
+/* The next part of a list becomes visible only after the round has deleted the previous part. */
+static void survey(struct deletion *deletion)
+{
+	struct places *stack = &deletion->stack, *round = &deletion->round;
+
+	while (stack->count > 0 && round->count < ROUND_COUNT_MAX &&
+	       deletion->failed_code == ZK_OK) {
+		enum listed listed = stack->items[stack->count - 1].listed;
+
+		if (listed == LISTED_ALL)
+			push(round, stack->items[--stack->count].path);
+		else if (listed == LISTED_NOTHING || round->count == 0)
+			list_top(deletion);
+		else
+			return;
+	}
+}
+
+static int fail_survey(const struct deletion *deletion)
+{
+	const char *reason = client_last_error(session_client(deletion->session));
+	struct answer answer = {.code = deletion->failed_code};
+	char *path = bytes_dup(
+		session_path_inside(deletion->session, bytes_of_text(deletion->failed_path)));
+
+	if (answer.code == ZK_CONNECTIONLOSS && *reason)
+		answer.reason = reason;
+	(void)shell_fail_code(deletion->shell, &answer, path);
+	free(path);
+	return SHELL_FAILED;
+}
+
+/* ---- batches ---- */
+
+/* A batch deletes the znodes of the round from begin up to end. */
+struct batch {
+	size_t begin, end;
+	struct answer answer;
+};
+
+/* The batch ends earlier if its request gets too large. */
+static void begin_batch(struct deletion *deletion, struct batch *batch)
+{
+	size_t size_max = zk_client_frame_size_max(client_of(deletion)) / 2, at = batch->begin;
+	const struct place *places = deletion->round.items;
+	struct zk_request request;
+
+	zk_request_multi_begin(&request);
+	do
+		zk_request_multi_delete(&request, bytes_of_text(places[at].path), -1);
+	while (++at < batch->end &&
+	       zk_request_size(&request) + strlen(places[at].path) <= size_max);
+	zk_request_multi_end(&request);
+	batch->end = at;
+	session_begin(deletion->session, &request, &batch->answer);
+}
+
+static bool delete_range(struct deletion *deletion, size_t at, size_t end, size_t count_max);
+
+/*
+ * A znode that has vanished, such as an ephemeral, fails its whole batch, and then the batch with
+ * its parent. Smaller batches isolate it.
+ */
+static bool end_batch(struct deletion *deletion, struct batch *batch, bool may_repeat)
+{
+	size_t count = batch->end - batch->begin, part;
+	int32_t code = session_wait_multi(deletion->session, &batch->answer, &part);
+
+	answer_release(&batch->answer);
+	if (code == ZK_OK || (code == ZK_NONODE && count == 1)) {
+		deletion->deleted_count += count;
+		show_progress(deletion);
+		return true;
+	}
+	return may_repeat && (code == ZK_NONODE || code == ZK_NOTEMPTY) &&
+	       delete_range(deletion, batch->begin, batch->end, 1 + count / BATCHES_AT_ONCE);
+}
+
+/* After a failure, no more batches begin. */
+static bool delete_range(struct deletion *deletion, size_t at, size_t end, size_t count_max)
+{
+	struct batch batches[BATCHES_AT_ONCE];
+	bool is_divisible = end - at > 1, is_good = true;
+	size_t begun = 0, ended = 0;
+
+	while (ended < begun || (is_good && at < end)) {
+		if (is_good && at < end && begun - ended < BATCHES_AT_ONCE) {
+			struct batch *batch = &batches[begun++ % BATCHES_AT_ONCE];
+
+			batch->begin = at;
+			batch->end = end - at < count_max ? end : at + count_max;
+			begin_batch(deletion, batch);
+			at = batch->end;
+		} else {
+			is_good &= end_batch(deletion, &batches[ended++ % BATCHES_AT_ONCE],
+					     is_good && is_divisible);
+		}
+	}
+	return is_good;
+}
+
+/* Apache's shell exits with 0 after this message too. */
+static int report_leftovers(struct shell *shell)
+{
+	(void)shell_fail(shell, "Failed to delete some node(s) in the subtree!");
+	return SHELL_OK;
+}
+
+static int delete_in_rounds(struct deletion *deletion)
+{
+	struct places *round = &deletion->round;
+
+	while (deletion->failed_code == ZK_OK && round->count > 0 &&
+	       delete_range(deletion, 0, round->count, deletion->batch_count_max)) {
+		release_places(round);
+		survey(deletion);
+	}
+	end_progress(deletion);
+	if (deletion->failed_code != ZK_OK)
+		return fail_survey(deletion);
+	return round->count > 0 ? report_leftovers(deletion->shell) : SHELL_OK;
+}
+
+/* ---- the command ---- */
+
+/* The server may allow far larger transactions, but they take its memory and delay other clients. */
+static int64_t atomic_count_max(const struct deletion *deletion)
+{
+	return (int64_t)(2 * zk_client_frame_size_max(client_of(deletion)) /
+			 (deletion->seen_size / deletion->seen_count));
+}
+
+static int delete_surveyed(struct deletion *deletion, const char *whole, int64_t count_max)
+{
+	struct zk_request request;
+	struct answer answer;
+	int32_t code;
+
+	count_max = number_min(count_max, atomic_count_max(deletion));
+	if (!(zk_client_features(client_of(deletion)) & ZK_FEATURE(REMOVE_RECURSIVE)) ||
+	    deletion->known_count > (size_t)count_max)
+		return delete_in_rounds(deletion);
+	zk_request_remove_recursive(&request, bytes_of_text(whole), (int32_t)count_max);
+	code = session_ask(deletion->session, &request, &answer);
+	answer_release(&answer);
+	if ((code == ZK_CONNECTIONLOSS && !answer.is_unsent) || code == ZK_SESSIONEXPIRED)
+		return shell_fail(deletion->shell,
+				  "The connection was lost, and the subtree may still exist");
+	return code == ZK_OK ? SHELL_OK : delete_in_rounds(deletion);
+}
+
+/* A count_max of 0 leaves the size of the transactions open. */
+static int delete_subtree(struct shell *shell, const char *whole, int64_t count_max)
+{
+	struct deletion deletion = {
+		.shell = shell,
+		.session = shell->session,
+		.batch_count_max = count_max ? (size_t)count_max : BATCH_DEFAULT,
+		.limits_lists = may_limit_lists(shell->session),
+		.known_count = 1,
+		.shows_progress = isatty(STDERR_FILENO),
+	};
+	int status;
+
+	discover(&deletion, mem_strdup(whole));
+	survey(&deletion);
+	status = delete_surveyed(&deletion, whole, count_max ? count_max : INT32_MAX);
+	release_places(&deletion.stack);
+	release_places(&deletion.round);
+	return status;
+}
+
+int command_deleteall(struct shell *shell, const struct arguments *arguments)
+{
+	const char *count_text = arguments_value(arguments, "b"), *path = arguments->operands[0];
+	int64_t count_max = 0;
+	char *whole;
+	int status;
+
+	if (count_text && !command_number(count_text, INT32_MIN, INT32_MAX, &count_max))
+		return shell_fail(shell, "-b argument must be an int value");
+	if (shell_require_znode(shell, path, false, session_ask_with_offer) != SHELL_OK)
+		return SHELL_FAILED;
+	whole = session_path(shell->session, path);
+	/* No server deletes the root, and the rounds would learn that only at their end. */
+	if (strcmp(whole, "/") == 0)
+		status = report_leftovers(shell);
+	else
+		status = delete_subtree(shell, whole, count_text ? number_max(count_max, 1) : 0);
+	free(whole);
+	return status;
+}

@@ -1,0 +1,74 @@
+#!/bin/sh
+test_description='a directory whose names exceed 64 MiB harms no mount'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
+. "$srcdir/t/lib/huge.sh"
+test_skip_file_without FUSE,KAZOO
+
+use_release 1.1.0
+
+fill_huge () {
+	lines "create /top" "create /top/huge" "create /top/huge/file value" | cli &&
+	fill /top/huge 6800 10000
+}
+
+is_refused () {
+	ls -l "$1/top" >out && test_grep "^d.* huge$" out &&
+	test_fails_with "File too large" ls "$1/top/huge" &&
+	test_fails_with "File too large" find "$1/top" &&
+	test_status 1 rm -r "$1/top/huge" &&
+	test_equal value "$(cat "$1/top/huge/file")" &&
+	touch "$1/top/huge/$1" &&
+	test_fails_with "File too large" ls "$1/top/huge" &&
+	test_equal 1 "$(grep -c "/top/huge can.t be listed" "$1.log")" &&
+	! grep "is lost" "$1.log"
+}
+
+test_expect_success 'a long list is not fetched until it is needed' '
+	start_zkfsd && fill /long 11000 200 && mount_zkfs m &&
+	stat m/long && ls -l m &&
+	test "$(largest_reply)" -lt 600000 &&
+	test_equal 11000 "$(ls m/long | wc -l)"
+'
+
+test_expect_success 'a huge list is refused and never fetched, with both kinds of watches' '
+	fill_huge && mount_zkfs nodes watch=nodes &&
+	is_refused m && is_refused nodes &&
+	test "$(largest_reply)" -lt 3000000
+'
+
+# The long form overflows the queue of events (fs/events/overflow.h).
+burst_count=10
+test -z "${TEST_LONG-}" || burst_count=160000
+
+test_expect_success INOTIFYWAIT 'a watcher of the directory gets events after a burst' '
+	watch events -e create m/top/huge &&
+	fill /top/huge $burst_count 10 &&
+	wait_for 240 "cli create -s /top/huge/later && grep later events"
+'
+
+test_expect_success 'zkcli lists it' '
+	test_equal "$(zk stat /top/huge numChildren)" "$(cli ls /top/huge | wc -w)"
+'
+
+test_expect_success 'the mount lists it again once it has shrunk' - <<\EOT
+	zk run <<-\END &&
+	for number in range(1, 201):
+	    zk.delete_async("/top/huge/%s%010d" % ("n" * 9990, number))
+	zk.sync("/")
+	END
+	ls m/top/huge >names && test_grep "^file$" names &&
+	cli deleteall /top && ! zk exists /top
+EOT
+
+test_expect_success RELEASED 'a server that ignores the limit sends the list to a mount only once' '
+	own_builddir=$builddir builddir=$release_dir &&
+	start_zkfsd older && builddir=$own_builddir &&
+	fill_huge && before=$(sent_mib) &&
+	mount_zkfs old && is_refused old &&
+	mount_zkfs old-nodes watch=nodes && is_refused old-nodes &&
+	test $(($(sent_mib) - before)) -lt 140 &&
+	cli deleteall /top && ! zk exists /top
+'
+
+test_done
