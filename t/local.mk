@@ -79,6 +79,7 @@ SH_TESTS = \
 	%D%/t2430-past.sh \
 	%D%/t2432-revert.sh \
 	%D%/t2434-revert-counters.sh \
+	%D%/t2435-revert-versions.sh \
 	%D%/t2436-revert-live.sh \
 	%D%/t2437-log.sh \
 	%D%/t2438-erase.sh \

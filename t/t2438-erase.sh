@@ -23,8 +23,14 @@ history_lacks () {
 	as super log -R -p / >all && ! grep "$1" all
 }
 
-test_expect_success 'the temporary files of sed -i are erased, also under a former directory name' '
+test_expect_success 'erase -n writes nothing, and still needs the super user' '
 	start_zkfsd server "$super_digest" &&
+	as super erase -n /app >out && test_grep "Would erase" out &&
+	test_fails_with "Only the super user" as alice erase -n /app &&
+	test_equal "[config, quota]" "$(cli ls /zookeeper)"
+'
+
+test_expect_success 'the temporary files of sed -i are erased, also under a former directory name' '
 	mount_zkfs a posix &&
 	mkdir a/new && echo none >a/new/config && echo sibling >a/new/kept &&
 	sed -i s/none/SECRET1/ a/new/config &&
@@ -195,7 +201,7 @@ test_expect_success ROOT 'with public, neither another user nor the mount can er
 	test_fails_with "Only the super user" other ./zkcli -q -server "$server_addr" erase / &&
 	ls e/.zkfs/at/0s/zookeeper &&
 	test_fails_with "ermission denied" mkdir e/zookeeper/erased/x &&
-	cli erase /pw
+	cli erase -n /pw && cli erase /pw
 '
 
 test_expect_success 'the option history.retain sets the retention of an embedded server' '

@@ -3,13 +3,18 @@ test_description='a directory whose names exceed 64 MiB harms no mount'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/past.sh"
 . "$srcdir/t/lib/huge.sh"
+. "$srcdir/t/lib/releases.sh"
 test_skip_file_without FUSE,KAZOO
 
 use_release 1.1.0
 
+# The long form overflows the queue of events (fs/events/overflow.h).
+burst_count=10
+test -z "${TEST_LONG-}" || { burst_count=160000; unset ZKFS_CHECK; }
+
 fill_huge () {
 	lines "create /top" "create /top/huge" "create /top/huge/file value" | cli &&
-	fill /top/huge 6800 10000
+	fill /top/huge 680 100000
 }
 
 is_refused () {
@@ -25,21 +30,17 @@ is_refused () {
 }
 
 test_expect_success 'a long list is not fetched until it is needed' '
-	start_zkfsd && fill /long 11000 200 && mount_zkfs m &&
-	stat m/long && ls -l m &&
+	start_zkfsd && fill /long 11000 200 && (unset ZKFS_CHECK && mount_in_background long) &&
+	stat long/long && ls -l long &&
 	test "$(largest_reply)" -lt 600000 &&
-	test_equal 11000 "$(ls m/long | wc -l)"
+	test_equal 11000 "$(ls long/long | wc -l)" && umount_zkfs long
 '
 
 test_expect_success 'a huge list is refused and never fetched, with both kinds of watches' '
-	fill_huge && mount_zkfs nodes watch=nodes &&
+	fill_huge && mount_zkfs m && mount_zkfs nodes watch=nodes &&
 	is_refused m && is_refused nodes &&
 	test "$(largest_reply)" -lt 3000000
 '
-
-# The long form overflows the queue of events (fs/events/overflow.h).
-burst_count=10
-test -z "${TEST_LONG-}" || burst_count=160000
 
 test_expect_success INOTIFYWAIT 'a watcher of the directory gets events after a burst' '
 	watch events -e create m/top/huge &&
@@ -53,8 +54,8 @@ test_expect_success 'zkcli lists it' '
 
 test_expect_success 'the mount lists it again once it has shrunk' - <<\EOT
 	zk run <<-\END &&
-	for number in range(1, 201):
-	    zk.delete_async("/top/huge/%s%010d" % ("n" * 9990, number))
+	for number in range(1, 41):
+	    zk.delete_async("/top/huge/%s%010d" % ("n" * 99990, number))
 	zk.sync("/")
 	END
 	ls m/top/huge >names && test_grep "^file$" names &&

@@ -71,6 +71,16 @@ test_expect_success 'a follower forwards a raise, and an Apache follower applies
 	never_a_mismatch
 '
 
+# revert_version PATH [OPTION]: deletes and reverts a new znode with the data version 3.
+revert_version () {
+	lines "create $1" "set $1 a" "set $1 b" "set $1 c" | cli && moment=$(now) &&
+	cli delete "$1" && cli revert "$@" "$moment" 2>err && test_equal c "$(cli get "$1")"
+}
+
+test_expect_success 'an Apache follower applies a restored data version' '
+	on 1 && revert_version /v1 && on 3 && version_is /v1 3 && never_a_mismatch
+'
+
 for skipped in 0 1000000
 do
 	test_expect_success CLICKHOUSE "ClickHouse loses no row, with block numbers above $skipped" - <<\EOT
@@ -96,6 +106,7 @@ test_expect_success 'under an Apache leader a small counter comes back, and a la
 	test_fails_with "may repeat, because the leader is Apache" cli revert /ids "$moment" &&
 	test_status 1 cli stat /ids &&
 	cli revert --force /ids "$moment" && next_is /ids 9002 &&
+	revert_version /v2 && test_grep "version 3 is not restored, because the leader" err &&
 	never_a_mismatch
 '
 
@@ -105,7 +116,9 @@ test_expect_success RELEASED 'a server of 1.0.0 applies a raise, but can neither
 	moment=$(now) && cli deleteall /ids && on 3 &&
 	test_fails_with "runs zkfs 1.0.0" cli revert /ids "$moment" &&
 	on 1 && cli revert /ids "$moment" &&
+	on 3 && revert_version /v3 --force && version_is /v3 3 && on 1 &&
 	let_lead 3 && next_is /ids 9005 &&
+	revert_version /v4 && test_grep "version 3 is not restored, because the leader" err &&
 	moment=$(now) && cli deleteall /ids &&
 	test_fails_with "older zkfsd" cli revert /ids "$moment" &&
 	never_a_mismatch

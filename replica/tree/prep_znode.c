@@ -5,6 +5,7 @@
 #include "replica/tree/prep_impl.h"
 #include "replica/tree/quota.h"
 #include "src/base/number.h"
+#include "src/zk/first_version.h"
 #include "src/zk/path.h"
 
 /* ---- checks ---- */
@@ -321,37 +322,51 @@ enum zk_code prep_delete(struct prep *prep, const struct prep_request *request,
 	return ZK_OK;
 }
 
+/* Find a znode whose first version the request may choose (src/zk/first_version.h). */
+static enum zk_code find_new(struct prep *prep, const struct prep_request *request,
+			     struct bytes path, struct overlay_znode *ret_znode)
+{
+	if (!overlay_look(&prep->overlay, path, ret_znode))
+		return ZK_NONODE;
+	if (ret_znode->stat.czxid != request->zxid || ret_znode->stat.version != 0)
+		return ZK_BADVERSION;
+	return ZK_OK;
+}
+
 enum zk_code prep_set_data(struct prep *prep, const struct prep_request *request,
 			   const struct zk_set_data_request *set, struct txn_record *ret_record)
 {
 	struct overlay_znode znode;
 	enum zk_code code = prep_check_session(prep, request);
-	int32_t version;
+	struct bytes path = set->path;
+	bool is_first = request->opcode == ZK_OP_MULTI && zk_first_version_read(path, &path);
+	int32_t version = set->version;
 
 	if (code != ZK_OK)
 		return code;
-	if (!zk_path_is_valid(set->path))
+	if (!zk_path_is_valid(path))
 		return ZK_BADARGUMENTS;
-	code = prep_find_permitted(prep, request, set->path, ZK_PERM_WRITE, &znode);
+	code = is_first ? find_new(prep, request, path, &znode)
+			: prep_find_permitted(prep, request, path, ZK_PERM_WRITE, &znode);
 	if (code != ZK_OK)
 		return code;
-	code = check_quota(prep, set->path, 0,
+	code = check_quota(prep, path, 0,
 			   (int64_t)bytes_size(set->data) - (int64_t)znode.data_size);
-	if (code == ZK_OK)
+	if (code == ZK_OK && !is_first)
 		code = next_version(znode.stat.version, set->version, &version);
-	if (code == ZK_OK && quota_is_bad_data(set->path, set->data))
+	if (code == ZK_OK && quota_is_bad_data(path, set->data))
 		code = ZK_BADARGUMENTS;
 	if (code != ZK_OK)
 		return code;
 	ret_record->type = ZK_OP_SET_DATA;
 	ret_record->set_data =
-		(struct txn_set_data){.path = set->path, .data = set->data, .version = version};
+		(struct txn_set_data){.path = path, .data = set->data, .version = version};
 	znode.stat.version = version;
 	znode.stat.mzxid = request->zxid;
 	znode.stat.mtime = request->time_ms;
-	znode.content_crc = znode_content_crc(set->path, set->data);
+	znode.content_crc = znode_content_crc(path, set->data);
 	znode.data_size = (uint32_t)bytes_size(set->data);
-	overlay_put(&prep->overlay, request->zxid, set->path, &znode);
+	overlay_put(&prep->overlay, request->zxid, path, &znode);
 	return ZK_OK;
 }
 

@@ -349,7 +349,7 @@ int command_erase(struct shell *shell, const struct arguments *arguments)
 
 	if (!whole)
 		return SHELL_FAILED;
-	status = erase_begin(shell);
+	status = erase_begin(shell, arguments_have(arguments, "n"));
 	if (status == SHELL_OK)
 		status = erase_all(shell, bytes_of_text(whole), arguments_have(arguments, "n"));
 	erase_end(shell);

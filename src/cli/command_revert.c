@@ -163,6 +163,20 @@ static int carry_out(struct revert *revert, const struct arguments *arguments)
 	return status;
 }
 
+static void suggest_earlier_moment(const struct revert *revert, const struct arguments *arguments)
+{
+	zxid_t zxid = revert_find_deletion(revert, arguments->operands[1]);
+	char *command;
+
+	if (zxid <= 0)
+		return;
+	command = command_line(arguments, false, zxid - 1);
+	(void)shell_fail(revert->shell,
+			 "To undo the deletion that began at zxid 0x%" PRIx64 ", run: %s",
+			 (uint64_t)zxid, command);
+	free(command);
+}
+
 static int follow_plan(struct revert *revert, const struct arguments *arguments)
 {
 	const char *path = arguments->operands[0];
@@ -171,6 +185,7 @@ static int follow_plan(struct revert *revert, const struct arguments *arguments)
 		buf_printf(&revert->shell->out, "Nothing to change in %s for zxid 0x%" PRIx64 "\n",
 			   path, (uint64_t)revert->then_zxid);
 		shell_print(revert->shell);
+		suggest_earlier_moment(revert, arguments);
 		return SHELL_OK;
 	}
 	revert->command = command_line(arguments, false, revert->then_zxid);
@@ -270,9 +285,11 @@ int command_revert(struct shell *shell, const struct arguments *arguments)
 	if (status == SHELL_OK)
 		status = revert_survey(&revert, whole);
 	if (status == SHELL_OK && revert.znode_count == 1 && !revert.znodes->then.exists &&
-	    !revert.znodes->now.exists)
+	    !revert.znodes->now.exists) {
 		status = shell_fail(
 			shell, "%s does not exist, and has nothing to bring back from then", path);
+		suggest_earlier_moment(&revert, arguments);
+	}
 	if (status == SHELL_OK)
 		status = find_own_entry(&revert);
 	revert.size_max = size_max_of_parts(shell); /* the offer has arrived during the survey */

@@ -85,6 +85,11 @@ bool erase_is_name_public(struct shell *shell, struct bytes path)
 
 /* ---- records ---- */
 
+static int refuse_user(struct shell *shell)
+{
+	return shell_fail(shell, "Only the super user may erase history");
+}
+
 /* Apache's servers enforce only the ACLs, so these let nobody but the super user write. */
 static int create(struct shell *shell, const char *path, struct bytes data, bool is_readable,
 		  int32_t flags)
@@ -101,7 +106,7 @@ static int create(struct shell *shell, const char *path, struct bytes data, bool
 	zk_request_create(&request, bytes_of_text(path), data, &acls, flags, 0);
 	code = session_ask(shell->session, &request, &answer);
 	if (code == ZK_NOAUTH)
-		status = shell_fail(shell, "Only the super user may erase history");
+		status = refuse_user(shell);
 	else if (code != ZK_OK && (code != ZK_NODEEXISTS || flags != ZK_PERSISTENT))
 		status = shell_fail_code(shell, &answer, ZK_PAST_ERASED_PATH);
 	answer_release(&answer);
@@ -118,7 +123,34 @@ static void announce(struct shell *shell, int32_t part, struct past_answer *answ
 	(void)past_wait(shell, answer); /* other members may have a history */
 }
 
-int erase_begin(struct shell *shell)
+static bool has_super_id(struct jute_reader *ids)
+{
+	struct zk_client_info id;
+
+	for (int32_t left = jute_read_count(ids, ZK_CLIENT_INFO_SIZE_MIN); left > 0; left--) {
+		zk_client_info_read(ids, &id);
+		if (bytes_equal_text(id.scheme, "super"))
+			return true;
+	}
+	return false;
+}
+
+static int require_super_user(struct shell *shell)
+{
+	struct zk_request request;
+	struct answer answer;
+	int status = SHELL_OK;
+
+	zk_request_who_am_i(&request);
+	if (session_ask(shell->session, &request, &answer) != ZK_OK)
+		status = shell_fail_code(shell, &answer, NULL);
+	else if (!has_super_id(&answer.body))
+		status = refuse_user(shell);
+	answer_release(&answer);
+	return status;
+}
+
+int erase_begin(struct shell *shell, bool is_dry_run)
 {
 	struct past_answer answer;
 	int status;
@@ -127,6 +159,8 @@ int erase_begin(struct shell *shell)
 	/* A server without this extension would let anybody create the znode, and erase nothing. */
 	if (answer.wire.code != ZK_OK)
 		status = past_fail(shell, &answer, NULL);
+	else if (is_dry_run)
+		status = require_super_user(shell);
 	else
 		status = create(shell, ZK_PAST_ERASED_PATH, BYTES_NULL, true, ZK_PERSISTENT);
 	answer_release(&answer.wire);

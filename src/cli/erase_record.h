@@ -6,7 +6,7 @@
 /* The znodes by which the servers learn of an erase (src/zk/past.h, src/zk/erase.h). */
 
 /* Check that the server can erase, and that the user may. A status; erase_end follows any. */
-int erase_begin(struct shell *shell);
+int erase_begin(struct shell *shell, bool is_dry_run);
 void erase_end(struct shell *shell);
 
 /* Whether everybody could learn this whole path by listing its ancestors, now or in the past. */

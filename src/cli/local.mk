@@ -35,6 +35,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/profile.c %D%/profile.h \
 	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
 	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
+	%D%/revert_hint.c %D%/revert_version.c \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/shell.c %D%/shell.h \

@@ -46,6 +46,7 @@ struct revert_znode {
 	int32_t needed_perms;  /* for its value, its children and its counter */
 	int32_t raise_to;      /* its sequence counter, if the leader can raise that */
 	int32_t advance_count; /* otherwise, the temporary children that advance it */
+	int32_t first_version; /* The create gives it this data version. */
 	bool is_replaced;      /* It is deleted and created again. */
 	zxid_t new_czxid;      /* once the revert has created it */
 	bool has_steps;
@@ -119,6 +120,15 @@ void revert_plan_early_counter(struct revert *revert, struct revert_znode *znode
 /* Once both sides are read: ask the other members for the numbers that a gap may hide. */
 void revert_complete_counter(struct revert *revert, struct revert_znode *znode);
 bool revert_is_numbered(const struct revert_znode *znode);
+/* Whether so many temporary children fit in the multi that creates the znode, if there is one. */
+bool revert_fits_counter(const struct revert *revert, const struct revert_znode *znode,
+			 int32_t child_count);
+
+/* revert_version.c: once the counters are planned, choose the versions, and name the lost ones. */
+void revert_plan_versions(struct revert *revert);
+
+/* revert_hint.c: return the first zxid of the deletion that the user has probably meant, or 0. */
+zxid_t revert_find_deletion(const struct revert *revert, const char *when_text);
 
 /* ---- revert_request.c ---- */
 
@@ -126,6 +136,7 @@ bool revert_is_numbered(const struct revert_znode *znode);
 enum { REVERT_PART_SIZE_MAX = 40 };
 
 size_t revert_size_of(const struct revert *revert, const struct revert_step *step);
+size_t revert_count_parts(const struct revert_step *step);
 void revert_append_part(struct revert *revert, struct zk_request *multi,
 			const struct revert_step *step);
 /* For a setACL, and for a value so large that it does not fit in a multi. */

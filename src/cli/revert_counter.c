@@ -103,8 +103,8 @@ static bool leader_raises(struct revert *revert)
 	return revert->leader == REVERT_LEADER_RAISES;
 }
 
-/* Whether so many temporary children fit in the multi that creates the znode, if there is one. */
-static bool fits(const struct revert *revert, const struct revert_znode *znode, int32_t child_count)
+bool revert_fits_counter(const struct revert *revert, const struct revert_znode *znode,
+			 int32_t child_count)
 {
 	const struct revert_step create = {.verb = REVERT_CREATE, .znode = znode};
 	const struct revert_step advance = {
@@ -117,7 +117,7 @@ static bool fits(const struct revert *revert, const struct revert_znode *znode, 
 
 static void plan_raise(struct revert *revert, struct revert_znode *znode, int32_t counter)
 {
-	bool is_split = !fits(revert, znode, 1);
+	bool is_split = !revert_fits_counter(revert, znode, 1);
 
 	znode->raise_to = counter;
 	if (is_split)
@@ -135,7 +135,7 @@ static void plan_advance(struct revert *revert, struct revert_znode *znode, int3
 		count <= ADVANCE_COUNT_MAX &&
 		(revert_creates(znode) || znode->acl_differs || revert_grants(&znode->now, perms));
 
-	if (!is_possible || !fits(revert, znode, count))
+	if (!is_possible || !revert_fits_counter(revert, znode, count))
 		revert_warn(revert, znode, why);
 	if (is_possible) {
 		znode->advance_count = count;
@@ -184,7 +184,7 @@ void revert_plan_counter(struct revert *revert, struct revert_znode *znode)
 
 void revert_plan_early_counter(struct revert *revert, struct revert_znode *znode)
 {
-	if (revert_creates(znode) && highest_counter(znode) > 0 && fits(revert, znode, 1) &&
-	    leader_raises(revert))
+	if (revert_creates(znode) && highest_counter(znode) > 0 &&
+	    revert_fits_counter(revert, znode, 1) && leader_raises(revert))
 		znode->raise_to = highest_counter(znode);
 }

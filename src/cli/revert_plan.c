@@ -221,6 +221,7 @@ int revert_plan(struct revert *revert)
 	if (revert->obstacle_count > 0)
 		return shell_fail(revert->shell, "Nothing was changed, because of %zu obstacle%s",
 				  revert->obstacle_count, revert->obstacle_count > 1 ? "s" : "");
+	revert_plan_versions(revert);
 	add_steps(revert);
 	if (revert_may_be_split(revert))
 		plan_for_split(revert);

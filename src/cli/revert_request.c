@@ -6,6 +6,7 @@
 #include "src/cli/command.h"
 #include "src/cli/revert.h"
 #include "src/zk/counter.h"
+#include "src/zk/first_version.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
@@ -21,6 +22,7 @@ static uint64_t new_stamp(const struct revert_znode *znode)
 	uint32_t skipped = (uint32_t)(znode->raise_to + znode->advance_count);
 	const struct zk_stat stat = {
 		.data_length = znode->then.znode.stat.data_length,
+		.version = znode->first_version,
 		.cversion = (int32_t)(2 * skipped + (uint32_t)znode->created_count),
 		.num_children = (int32_t)znode->created_count,
 	};
@@ -113,13 +115,21 @@ static struct zk_acls temporary_acls_of(struct revert *revert, const struct reve
 
 /* ---- requests ---- */
 
+size_t revert_count_parts(const struct revert_step *step)
+{
+	if (step->verb == REVERT_ADVANCE)
+		return 2 * (size_t)step->child_count;
+	return step->verb == REVERT_CREATE && step->znode->first_version != 0 ? 2 : 1;
+}
+
 size_t revert_size_of(const struct revert *revert, const struct revert_step *step)
 {
 	const struct zk_past_znode *then = &step->znode->then.znode;
 	size_t size = REVERT_PART_SIZE_MAX + strlen(step->znode->path);
 
 	if (step->verb == REVERT_ADVANCE)
-		return (size_t)step->child_count * 2 * (size + CHILD_NAME_SIZE_MAX);
+		return revert_count_parts(step) * (size + CHILD_NAME_SIZE_MAX);
+	size *= revert_count_parts(step);
 	if (step->verb == REVERT_CREATE)
 		size += bytes_size(then->acls.encoded) +
 			(step->znode->needs_temporary_acl ? revert->own_entry.size : 0);
@@ -147,6 +157,23 @@ static void append_advance(struct revert *revert, struct zk_request *multi,
 	free(path);
 }
 
+/* The value is sent only once, with the version if there is one. */
+static void append_create(struct revert *revert, struct zk_request *multi,
+			  const struct revert_step *step)
+{
+	const struct zk_past_znode *then = &step->znode->then.znode;
+	struct bytes path = bytes_of_text(step->znode->path);
+	int32_t version = step->znode->first_version;
+	struct zk_acls acls = acls_of(revert, step);
+
+	zk_request_multi_create(multi, path, version != 0 ? bytes_of("", 0) : then->data, &acls,
+				then->flags);
+	if (zk_create_has_ttl(then->flags))
+		jute_write_long(&multi->frame, then->ttl_ms);
+	if (version != 0)
+		zk_request_multi_first_version(multi, path, then->data, version);
+}
+
 static void expect_znode(struct zk_request *request, const struct revert_step *step)
 {
 	const struct revert_znode *znode = step->znode;
@@ -165,13 +192,9 @@ void revert_append_part(struct revert *revert, struct zk_request *multi,
 	const struct zk_past_znode *then = &step->znode->then.znode;
 	struct bytes path = bytes_of_text(step->znode->path);
 	int32_t version = step->znode->now.znode.stat.version;
-	struct zk_acls acls;
 
 	if (step->verb == REVERT_CREATE) {
-		acls = acls_of(revert, step);
-		zk_request_multi_create(multi, path, then->data, &acls, then->flags);
-		if (zk_create_has_ttl(then->flags))
-			jute_write_long(&multi->frame, then->ttl_ms);
+		append_create(revert, multi, step);
 	} else if (step->verb == REVERT_SET) {
 		zk_request_multi_set_data(multi, path, then->data, version);
 	} else if (step->verb == REVERT_DELETE) {

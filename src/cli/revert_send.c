@@ -131,7 +131,7 @@ static const struct revert_step *step_of_part(const struct revert_step *steps, s
 	size_t step = 0;
 
 	for (size_t end = 0; step + 1 < count; step++) {
-		end += steps[step].verb == REVERT_ADVANCE ? 2 * (size_t)steps[step].child_count : 1;
+		end += revert_count_parts(&steps[step]);
 		if (part < end)
 			break;
 	}

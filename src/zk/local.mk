@@ -23,6 +23,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/erase.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/ensemble_warnings.c %D%/ensemble_warnings.h \
+	%D%/first_version.c %D%/first_version.h \
 	%D%/jute.c %D%/jute.h \
 	%D%/keeper.c %D%/keeper.h \
 	%D%/largest.c %D%/largest.h \

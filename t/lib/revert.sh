@@ -94,3 +94,8 @@ use_numbers () {
 next_is () {
 	test_equal "$1/n-$(printf %010d "$2")" "$(zk create -s "$1/n-")"
 }
+
+# version_is PATH NUMBER: the znode has that data version.
+version_is () {
+	test_equal "dataVersion = $2" "$(lines "sync /" "stat $1" | cli | grep ^dataVersion)"
+}

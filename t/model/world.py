@@ -25,6 +25,7 @@ class World:
         self.users = {}     # by (mount number, uid)
         self.held = {}      # by (mount number, uid, slot)
         self.moments = []   # zxids to revert to, with their trees
+        self.versions = {}  # the data versions at each of those zxids
         self.numbers = {}   # the highest sequence number that each path has given
 
     # ---- life

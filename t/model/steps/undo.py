@@ -38,7 +38,9 @@ def note_number(world, path, number):
 def note_moment(world):
     require(not world.servers.kind.is_apache)
     znodes = world.znodes.read()
-    world.moments.append((world.znodes.last_zxid(), tree_of(znodes)))
+    zxid = world.znodes.last_zxid()
+    world.moments.append((zxid, tree_of(znodes)))
+    world.versions[zxid] = {path: znode.stat.version for path, znode in znodes.items()}
     for path, znode in znodes.items():
         note_number(world, path, counter_of(znode.stat) - 1)
 
@@ -57,6 +59,12 @@ def judge_numbers(world, before, after):
         if path not in before or before[path].stat.czxid != after[path].stat.czxid:
             expect(counter_of(after[path].stat) > world.numbers[path],
                    "a revert gives no sequence number twice", path)
+
+
+def judge_versions(world, zxid, before, after):
+    for path in {*after} - {*before}:
+        expect(after[path].stat.version == world.versions[zxid][path],
+               "a revert restores data versions", path)
 
 
 def judge_tree(path, flags, old, before, after):
@@ -111,6 +119,8 @@ def revert(world, path, age, *flags):
             expect(REFUSALS.search(done.stderr), "a revert fails only for a reason", done.stderr)
         elif not LEFT_ALONE.search(done.stderr):
             judge_tree(path, flags, old, before, after)
+            if "is not restored" not in done.stderr:
+                judge_versions(world, zxid, before, after)
         close_retyped(world, after)
         for name, new in after.items():
             settle(world, name, before.get(name, new), new)

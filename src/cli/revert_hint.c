@@ -1,0 +1,57 @@
+/*
+ * A zxid or a time from the log names the moment after its change, so a revert to that of a
+ * deletion brings nothing back. One deleteall or rm -r can take many transactions, and the user
+ * needs the moment before the first of them.
+ */
+#include "src/cli/past_log.h"
+#include "src/cli/revert.h"
+#include "src/zk/opcode.h"
+
+/* Deletes of one session belong together unless so much time passes between them. */
+enum { PAUSE_MS = 10000 };
+
+struct search {
+	const struct revert *revert;
+	msec_t named_ms; /* The user has named this time; it is -1 for a zxid or an age. */
+	/* These describe the oldest delete so far. */
+	zxid_t zxid;
+	msec_t time_ms;
+	session_id_t session_id;
+};
+
+/* While the top exists, a deletion that the user has not named is no sign of a mistake. */
+static bool is_meant(const struct search *search, const struct zk_past_change *change)
+{
+	return !search->revert->znodes->then.exists || change->zxid == search->revert->then_zxid ||
+	       change->time_ms == search->named_ms;
+}
+
+static int visit(const struct zk_past_change *change, void *data)
+{
+	struct search *search = data;
+
+	if (search->zxid ? change->time_ms < search->time_ms - PAUSE_MS : !is_meant(search, change))
+		return PAST_LOG_STOP;
+	if (search->zxid && change->session_id != search->session_id)
+		return SHELL_OK;
+	/* A revert does not bring back the ephemerals that a session's end has deleted. */
+	if (change->opcode != ZK_OP_DELETE || change->session_end)
+		return PAST_LOG_STOP;
+	search->zxid = change->zxid;
+	search->time_ms = change->time_ms;
+	search->session_id = change->session_id;
+	return SHELL_OK;
+}
+
+zxid_t revert_find_deletion(const struct revert *revert, const char *when_text)
+{
+	struct search search = {.revert = revert, .named_ms = -1};
+	struct past_log log = {.path = bytes_of_text(revert->znodes->path),
+			       .is_recursive = true,
+			       .last_zxid = revert->then_zxid};
+	struct zk_when when;
+
+	if (zk_when_parse(bytes_of_text(when_text), &when) == 0 && when.kind == ZK_WHEN_TIME)
+		search.named_ms = when.value;
+	return past_log_walk(revert->shell, &log, visit, &search) == SHELL_OK ? search.zxid : 0;
+}
