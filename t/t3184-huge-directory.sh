@@ -54,7 +54,7 @@ test_expect_success 'zkcli lists it' '
 
 test_expect_success 'the mount lists it again once it has shrunk' - <<\EOT
 	zk run <<-\END &&
-	for number in range(1, 41):
+	for number in range(1, 671):
 	    zk.delete_async("/top/huge/%s%010d" % ("n" * 99990, number))
 	zk.sync("/")
 	END

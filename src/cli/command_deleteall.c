@@ -299,7 +299,7 @@ static int delete_in_rounds(struct deletion *deletion)
 
 /* ---- the command ---- */
 
-/* The server may allow far larger transactions, but they take its memory and delay other clients. */
+/* The server may allow larger transactions, but they need memory and delay other clients. */
 static int64_t atomic_count_max(const struct deletion *deletion)
 {
 	return (int64_t)(2 * zk_client_frame_size_max(client_of(deletion)) /
