@@ -6,6 +6,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_acl.c \
 	%D%/command_compare.c \
 	%D%/command_config.c \
+	%D%/command_deleteall.c \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \
 	%D%/command_erase.c \
@@ -34,6 +35,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/profile.c %D%/profile.h \
 	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
 	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
+	%D%/revert_hint.c %D%/revert_version.c \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/shell.c %D%/shell.h \
