@@ -80,6 +80,8 @@ test_expect_success OWN_MEMORY 'a tree that grew without a budget gets one allow
 	stop_zkfsd one && set_budget one 0 && start_capped &&
 	top_up one && test_equal 72 "$(tree_mib one)" &&
 	stop_zkfsd one && start_capped && is_full one &&
+	stop_zkfsd one && echo 900000000 >one/data/zkfs-1/memory-baseline && start_capped &&
+	test "$(metric_at one tree_memory_limit_bytes)" -lt $((80 << 20)) &&
 	cli_at one deleteall /leak && wait_for 30 "! test -e one/data/zkfs-1/memory-baseline" &&
 	stop_zkfsd one
 EOT
@@ -97,8 +99,24 @@ test_expect_success 'it protects the small member once the quorum needs it' - <<
 	start_member zkfsd 2 && cli_at 3 create /fits && stop_ensemble
 EOT
 
+test_expect_success 'a client whose local session cannot be upgraded is disconnected' - <<\EOT
+	rm -r 1 2 3 4 && observers= &&
+	make_ensemble 3 memoryLimitMb=32 maxSessionTimeout=60000 localSessionsEnabled=true \
+		localSessionsUpgradingEnabled=true &&
+	start_member zkfsd 1 2 3 && cli_at 1 create /leak && top_up 1 &&
+	greedy "$(cat "$(a_follower)/port")" <<-\END &&
+	try:
+	    for _ in range(2000):
+	        assert Session().call(create(b"/e", flags=3)) in (0, -1)
+	    assert False
+	except (ConnectionError, EOFError):
+	    pass
+	END
+	test_grep limit=session_memory "$(leader)/log" && stop_ensemble
+EOT
+
 test_expect_success APACHE 'an Apache follower passes the refusal on' '
-	rm -r 1 2 3 4 && observers= && make_ensemble 3 && set_budget 2 32 && set_budget 3 32 &&
+	rm -r 1 2 3 && make_ensemble 3 && set_budget 2 32 && set_budget 3 32 &&
 	launch_member apache 1 && start_member zkfsd 2 3 && serves 1 && let_lead 3 &&
 	leak 1 kilobytes && is_full 1 && test "$(tree_mib 3)" -le 16 &&
 	same_trees && never_a_mismatch && stop_ensemble

@@ -12,18 +12,20 @@
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 #define BASELINE_NAME "memory-baseline"
 
 enum {
 	BASELINE_SIZE_MAX = 16,
+	IMPLAUSIBLE_SHARE = 8,
 	CONNECTION_SIZE = 4096,
 	TRIM_HEADROOM_SIZE = 96 << 20,
 	TRIM_STEP_SIZE = 4 << 20,
 	MEASURE_INTERVAL_MS = 100,
 	MEASURE_GROWTH_SIZE = 1 << 20,
 	/* A learner that catches up gets a batch at once. */
-	LINK_BATCH_SIZE = 8 << 20,
+	LINK_SIZE_MIN = 8 << 20,
 	RELIEF_PERCENT = WARNINGS_MEMORY_PERCENT - 10,
 };
 
@@ -41,13 +43,16 @@ static void read_baseline(struct driver *driver)
 {
 	struct driver_budget *state = driver->budget;
 	char *path = mem_printf("%s/" BASELINE_NAME, driver->data_path);
+	int64_t recorded, tree_size = replica_memory_use(driver->replica).tree_size;
 	char *text = NULL;
 	size_t size;
 
 	state->has_baseline = disk_read_file(path, BASELINE_SIZE_MAX, &text, &size) == 0;
-	state->budget.inherited_size = state->has_baseline
-					       ? strtoll(text, NULL, 10)
-					       : replica_memory_use(driver->replica).tree_size;
+	recorded = state->has_baseline ? strtoll(text, NULL, 10) : tree_size;
+	/* The record may be from a time with more memory. */
+	if (recorded > state->budget.size - state->budget.size / IMPLAUSIBLE_SHARE)
+		recorded = number_min(recorded, tree_size);
+	state->budget.inherited_size = recorded;
 	free(text);
 	free(path);
 }
@@ -139,8 +144,9 @@ static void apply(struct driver *driver)
 	driver->memory->size_max = plan->clients_size_max;
 	undo_log_limit_queue(driver->undo_log, plan->history_size_max);
 	if (driver->peers->links && plan->link_size_max != SIZE_MAX)
-		peers_links_close_clogged(driver->peers->links, driver->peers->leader_link,
-					  plan->link_size_max + LINK_BATCH_SIZE + txn_size);
+		peers_links_close_clogged(
+			driver->peers->links, driver->peers->leader_link,
+			(size_t)number_max((int64_t)plan->link_size_max, LINK_SIZE_MIN) + txn_size);
 }
 
 void driver_tend_budget(struct driver *driver)
@@ -173,6 +179,7 @@ void driver_begin_budget(struct driver *driver)
 	size_t size = memory_limit_of_process(config->memory_mib_max);
 
 	state->limits = memory_limit_find();
+	state->budget.request_size_max = config->jute_maxbuffer_size;
 	state->budget.size = config->memory_mib_max < 0 ? 0 : (int64_t)size;
 	state->budget.clients_size_max =
 		memory_limit_for_clients(config->client_memory_mib_max, size);

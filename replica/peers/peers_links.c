@@ -367,15 +367,21 @@ void peers_links_feed_streams(struct peers_links *links)
 
 void peers_links_close_clogged(struct peers_links *links, zab_link_t exempt, size_t size_max)
 {
+	size_t worst_size = 0, total_size = 0;
+	struct link *worst = NULL;
+
 	map_for_each (&links->links, at) {
 		struct link *link = map_item(at, struct link, by_id);
 		size_t size = link->is_streaming ? link->behind.size : conn_output_size(link->conn);
 
-		if (link->id != exempt && size > size_max) {
-			refuse(link, "lags by more than this server can keep in memory");
-			return;
+		total_size += size;
+		if (link->id != exempt && size > worst_size) {
+			worst = link;
+			worst_size = size;
 		}
 	}
+	if (worst && (worst_size > size_max || total_size / 3 > size_max))
+		refuse(worst, "lags by more than this server can keep in memory");
 }
 
 static void fail_dial(struct peers_links *links, const struct conn *conn, int error);

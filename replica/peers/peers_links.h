@@ -120,7 +120,7 @@ void peers_links_end_stream(struct peers_links *links, zab_link_t link);
 /* Once a turn: wants_chunk for each stream whose chunks have left. */
 void peers_links_feed_streams(struct peers_links *links);
 
-/* Close one link for which more than size_max bytes wait, if there is any but the exempt one. */
+/* Close the worst link if more than size_max bytes wait for it, or three times that for all. */
 void peers_links_close_clogged(struct peers_links *links, zab_link_t exempt, size_t size_max);
 
 /* ---- looking at it ---- */

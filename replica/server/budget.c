@@ -17,9 +17,11 @@ enum {
 	UNAPPLIED_SHARE = 32,
 	CACHE_SHARE = 16,
 	LINK_SHARE = 8,
-	DISK_SHARE = 5,
-	HISTORY_SHARE = 4,
-	HEADROOM_SHARE = 4,
+	DISK_SHARE = 8,
+	HISTORY_SHARE = 6,
+	HEADROOM_SHARE = 3,
+	/* A smaller tree than this share of the budget is not what exhausts the heap. */
+	STOP_SHARE = 8,
 	/* A delete takes this much in the overlay, the write-out and history. */
 	DELETE_SIZE = 512,
 	/* The capacity changes in steps of so many ephemerals. A session can have about 16 steps. */
@@ -74,7 +76,8 @@ static void limit_clients(const struct budget *budget, const struct budget_use *
 	int64_t kept = use->tree_size <= allowance_of(budget) ? 2 * (int64_t)PROGRAM_SIZE
 							      : reserve_of(budget) - least;
 	int64_t size = number_max(budget->size - kept - use->tree_size, least);
-	size_t rest_size = (size_t)number_max(size - use->connections_size, least / 2);
+	int64_t needed = number_max(least / 2, 2 * budget->request_size_max);
+	size_t rest_size = (size_t)number_max(size - use->connections_size, needed);
 
 	plan->connections_size_max = (size_t)(size - least / 4);
 	if (rest_size < plan->clients_size_max)
@@ -89,7 +92,11 @@ static void limit_queues(const struct budget *budget, const struct budget_use *u
 		       use->connections_size - use->buffers_size;
 
 	plan->history_size_max = (size_t)number_max(size, least) / HISTORY_SHARE;
-	size = number_max(size - use->history_size, least);
+	size -= use->history_size;
+	/* The rest of the free memory may be in holes that are too small for a queue. */
+	if (budget->measured_tree_size > 0)
+		size = number_min(size, budget->headroom);
+	size = number_max(size, least);
 	if (size >= PLENTY_SIZE)
 		return;
 	plan->unapplied_size_max = (size_t)size / UNAPPLIED_SHARE;
@@ -127,14 +134,18 @@ struct budget_plan budget_divide(const struct budget *budget, const struct budge
 
 bool budget_is_tight(const struct budget *budget, int64_t headroom)
 {
-	return headroom < 2 * reserve_of(budget) / HEADROOM_SHARE;
+	return headroom < reserve_of(budget) / 2;
 }
 
 /* A heap rarely shrinks, so low headroom stops only growth that makes it lower still. */
 void budget_note_headroom(struct budget *budget, int64_t headroom, int64_t tree_size)
 {
 	int64_t needed = reserve_of(budget) / HEADROOM_SHARE;
-	bool has_grown = tree_size > budget->measured_tree_size && tree_size > allowance_of(budget);
+	bool has_grown =
+		tree_size > number_max(budget->measured_tree_size, budget->size / STOP_SHARE);
+
+	if (tree_size <= allowance_of(budget))
+		needed /= HEADROOM_SHARE;
 
 	if (!budget_is_tight(budget, headroom) ||
 	    tree_size < budget->stop_size - budget->stop_size / 4)
@@ -145,5 +156,6 @@ void budget_note_headroom(struct budget *budget, int64_t headroom, int64_t tree_
 	if (headroom >= needed || headroom < budget->lowest_headroom ||
 	    budget->measured_tree_size == 0)
 		budget->lowest_headroom = headroom;
+	budget->headroom = headroom;
 	budget->measured_tree_size = tree_size;
 }

@@ -18,13 +18,15 @@
 struct budget {
 	int64_t size; /* 0 turns the budget off. */
 	size_t clients_size_max;
+	int64_t request_size_max; /* It is jute.maxbuffer. */
 	/* The server has not let this much of the tree grow, but found it at a start. */
 	int64_t inherited_size;
 
 	/* budget_note_headroom keeps these. */
 	int64_t stop_size; /* The heap was exhausted with a tree of this size; or 0. */
+	int64_t headroom;
 	int64_t lowest_headroom;
-	int64_t measured_tree_size;
+	int64_t measured_tree_size; /* It is 0 before the first measurement. */
 };
 
 struct budget_use {

@@ -6,6 +6,7 @@
 #include "replica/server/hold.h"
 #include "replica/server/intake.h"
 #include "replica/server/learners.h"
+#include "replica/server/local.h"
 #include "replica/server/move.h"
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
@@ -176,8 +177,20 @@ static void check_digest(struct server *server, const struct txn *txn)
 	server->digest_mismatch_zxid = txn->header.zxid;
 }
 
-static void follow_session(struct server *server, const struct txn_header *header)
+/* The leader had no memory to upgrade a local session, which this server has forgotten by now. */
+static void end_refused_upgrade(struct server *server, session_id_t session_id)
 {
+	struct connection *connection = connection_of_session(server, session_id);
+
+	if (connection && !local_find(server, session_id) &&
+	    !tree_find_session(server->tree, session_id))
+		connection_close(server, connection, "the leader did not upgrade its session");
+}
+
+static void follow_session(struct server *server, const struct txn *txn)
+{
+	const struct txn_header *header = &txn->header;
+
 	switch (header->type) {
 	case ZK_OP_CREATE_SESSION:
 		begin_session(server, header->session_id, true);
@@ -188,6 +201,8 @@ static void follow_session(struct server *server, const struct txn_header *heade
 	case ZK_OP_ERROR:
 		/* Until it is there a session asks for nothing but itself. */
 		begin_session(server, header->session_id, false);
+		if (header->cxid == 0 && txn->record.error.err == ZK_SYSTEMERROR)
+			end_refused_upgrade(server, header->session_id);
 		break;
 	default:
 		break;
@@ -229,7 +244,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 	if (txn->header.type == ZK_OP_ERROR)
 		move_note_error(server, txn);
 	answer_origin(server, txn);
-	follow_session(server, &txn->header);
+	follow_session(server, txn);
 	answer_syncs(server);
 	if (server->role.learners)
 		learners_answer(server, txn->header.zxid);

@@ -89,18 +89,9 @@ static bool decodes(const struct read *read)
 	       request_multi_has_only(read->body, ZK_OPCODE_IN_MULTI);
 }
 
-/* The memory for clients may have shrunk since the connection began. */
-static void limit_output(struct buf *out, size_t size_max)
-{
-	if (out->size_max > size_max)
-		out->size_max = size_max > out->capacity ? size_max : out->capacity;
-}
-
 /* Only this reply can have an error and a record: what was read before Java's exception. */
 void read_multi(struct read *read, int64_t xid)
 {
-	size_t size_max = read->connection->out.size_max;
-
 	if (has_keeper_form(read) && keeper_has_too_many_parts(read->body)) {
 		read->checked_size = AUTH_CHECKED_SIZE_MAX + 1;
 		reply_code(read->server, read->connection, xid, ZK_BADARGUMENTS);
@@ -112,11 +103,9 @@ void read_multi(struct read *read, int64_t xid)
 	}
 	read->out = reply_begin(read->server, read->connection, xid,
 				any_throws(read->body) ? ZK_MARSHALLINGERROR : ZK_OK);
-	limit_output(read->out, read->server->config.memory_size_max / 2);
 	write_parts(read);
 	if (read->connection->is_full)
 		reply_cancel(read->server, read->connection);
 	else
 		reply_end(read->server, read->connection);
-	read->out->size_max = size_max;
 }

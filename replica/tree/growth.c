@@ -5,7 +5,7 @@ enum {
 	LOCK_SIZE_MAX = 4096,
 	LOCK_PATHS_SIZE_MAX = 8192,
 	/* The limit of a kind exceeds the previous one by about this share of the capacity. */
-	STEP_SHARE = 128,
+	STEP_SHARE = 160,
 };
 
 enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_size)
@@ -15,7 +15,7 @@ enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_si
 	if (growth->ephemeral_count <= 0)
 		return growth->size <= MINOR_SIZE_MAX ? GROWTH_MINOR : GROWTH_BULK;
 	if (growth->size > LOCK_SIZE_MAX || ephemeral_size > LOCK_PATHS_SIZE_MAX)
-		return GROWTH_MINOR;
+		return GROWTH_EPHEMERAL;
 	return GROWTH_LOCK;
 }
 
@@ -25,6 +25,8 @@ int64_t growth_limit(const struct ensemble_capacity *capacity, enum growth_kind 
 		return INT64_MAX;
 	if (kind == GROWTH_BULK)
 		return capacity->bulk_size_max;
+	if (kind == GROWTH_EPHEMERAL)
+		return capacity->bulk_size_max + capacity->bulk_size_max / STEP_SHARE;
 	return capacity->size_max - (GROWTH_SESSION - kind) * (capacity->size_max / STEP_SHARE);
 }
 

@@ -12,10 +12,11 @@
  * limit than the one before it, so a leak of one kind leaves memory for the later ones.
  */
 enum growth_kind {
-	GROWTH_BULK,    /* New persistent znodes and larger values are refused first. */
-	GROWTH_MINOR,   /* A counter gains a digit, or a rename makes a name longer. */
-	GROWTH_LOCK,    /* A session with few ephemerals creates a small one. */
-	GROWTH_SESSION, /* An operator needs a session for the cleanup. */
+	GROWTH_BULK,      /* New persistent znodes and larger values are refused first. */
+	GROWTH_EPHEMERAL, /* A session has many ephemerals, or creates a large one. */
+	GROWTH_MINOR,     /* A counter gains a digit, or a rename makes a name longer. */
+	GROWTH_LOCK,      /* A session with few ephemerals creates a small one. */
+	GROWTH_SESSION,   /* An operator needs a session for the cleanup. */
 };
 
 /* This is the net effect of a request. */

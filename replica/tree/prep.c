@@ -55,10 +55,11 @@ void prep_applied(struct prep *prep, zxid_t zxid)
 void prep_set_capacity(struct prep *prep, struct ensemble_capacity capacity)
 {
 	int64_t size = (int64_t)tree_footprint(prep->tree) + prep->proposed_size;
+	bool has_fit = prep->given_size_max == 0 || size <= prep->given_size_max;
 	bool has_changed = capacity.size_max != prep->given_size_max;
 
 	prep->given_size_max = capacity.size_max;
-	if (has_changed || size < prep->floor_size)
+	if ((has_changed && has_fit) || size < prep->floor_size)
 		prep->floor_size = size;
 	prep->config.capacity = growth_allow_locks(capacity, prep->floor_size);
 }

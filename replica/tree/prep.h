@@ -93,7 +93,7 @@ struct prep {
 	/* The caller adds overlay.growth.size of each proposal, until it is applied. */
 	int64_t proposed_size;
 	int64_t given_size_max; /* prep_set_capacity was last given this limit. */
-	int64_t floor_size;     /* The tree has not been smaller since that limit was new. */
+	int64_t floor_size;     /* That reserve begins at this footprint. */
 	/* A passed soft quota or a refused reconfig, for the log, until somebody empties it. */
 	struct buf warning;
 	/* The last prep_request failed at this limit. The path may be null, or point into its body.

@@ -17,12 +17,11 @@ static int64_t last_limit(const struct ensemble_capacity *capacity)
 /* Return 0 for a learner that can't be part of a quorum. */
 static int64_t limit_of(const struct zab *zab, const struct learner *learner, limit_fn *limit)
 {
-	const struct ensemble_checkup *checkup;
-
 	if (learner->is_observer || learner->phase < LEARNER_SYNCING)
 		return 0;
-	checkup = &contacts_get(zab, learner->sid)->checkup;
-	return checkup->freshness == ENSEMBLE_UNREPORTED ? INT64_MAX : limit(&checkup->capacity);
+	/* After a reconnect, the last report applies until a new one arrives. */
+	return learner->has_extensions ? limit(&contacts_get(zab, learner->sid)->checkup.capacity)
+				       : INT64_MAX;
 }
 
 static bool quorum_can_hold(const struct zab *zab, int64_t size, limit_fn *limit)

@@ -329,7 +329,8 @@ static struct ensemble_capacity read_capacity(struct jute_reader *reader)
 
 	capacity.bulk_size_max = jute_read_long(reader);
 	capacity.size_max = jute_read_long(reader);
-	if (capacity.bulk_size_max <= 0 || capacity.size_max < capacity.bulk_size_max)
+	if (capacity.bulk_size_max <= 0 || capacity.size_max < capacity.bulk_size_max ||
+	    capacity.size_max > INT64_MAX / 2)
 		return (struct ensemble_capacity){0};
 	return capacity;
 }

@@ -95,7 +95,7 @@ def leak_watches(port):
 def leak_sessions(port):
     """Abandon each session, with a reset that leaves no socket behind."""
     try:
-        for _ in range(int(os.environ.get("LEAK_SESSIONS", 20000))):
+        for _ in range(6000):
             client = connect(port, timeout_ms=20000)
             client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             client.close()

@@ -41,7 +41,11 @@ static void clients_and_queues_get_what_the_tree_leaves(void **state)
 
 static void bulk_growth_does_not_displace_watches(void **state)
 {
+	const struct ensemble_capacity capacity = plan_for(&small, 0, 60).capacity;
+
 	assert_int_equal(bulk_mib(&small, 60), 236);
+	assert_true(growth_limit(&capacity, GROWTH_EPHEMERAL) < 238 * MIB);
+	assert_true(growth_limit(&capacity, GROWTH_MINOR) > 288 * MIB);
 	assert_true(plan_for(&small, 236, 60).clients_size_max > 60 * MIB);
 }
 
@@ -55,20 +59,24 @@ static void an_inherited_tree_keeps_its_creates_and_its_watches(void **state)
 	budget_note_headroom(&budget, 20 * MIB, 300 * MIB);
 	budget_note_headroom(&budget, 19 * MIB, 301 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 312);
+	budget_note_headroom(&budget, 5 * MIB, 302 * MIB);
+	assert_int_equal(bulk_mib(&budget, 0), 302);
 }
 
 static void an_exhausted_heap_stops_growth_until_a_cleanup(void **state)
 {
 	struct budget budget = small;
 
-	budget_note_headroom(&budget, 25 * MIB, 200 * MIB);
+	budget_note_headroom(&budget, 33 * MIB, 200 * MIB);
 	budget_note_headroom(&budget, 23 * MIB, 200 * MIB);
+	assert_true(plan_for(&budget, 200, 0).disk_size_max < 8 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 288);
 	budget_note_headroom(&budget, 22 * MIB, 201 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 201);
 	/* The heap keeps its size, and new znodes fill its holes. */
 	budget_note_headroom(&budget, 22 * MIB, 10 * MIB);
-	budget_note_headroom(&budget, 22 * MIB, 250 * MIB);
+	budget_note_headroom(&budget, 21 * MIB, 11 * MIB);
+	budget_note_headroom(&budget, 21 * MIB, 250 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 288);
 }
 
@@ -139,7 +147,7 @@ static void each_kind_of_growth_leaves_memory_for_the_next(void **state)
 	do
 		fake_send_connect(driver, ++id, 0, bytes_of("", 0), 0);
 	while (!fake_is_closed(driver, id) && id < 40);
-	assert_in_range(id, 15, 20);
+	assert_in_range(id, 12, 17);
 	assert_int_equal(resize_first(driver, 100), ZK_OK);
 }
 
@@ -165,7 +173,7 @@ static void an_overfull_tree_gets_one_reserve_for_locks(void **state)
 	set_capacity(driver, CAPACITY / 2);
 	(void)fake_connect(driver, 2);
 	assert_true(fill(driver, 2, 0, ZK_EPHEMERAL_SEQUENTIAL) > 10);
-	set_capacity(driver, CAPACITY / 2);
+	set_capacity(driver, CAPACITY / 3);
 	assert_int_equal(fill(driver, 2, 0, ZK_EPHEMERAL_SEQUENTIAL), 0);
 }
 
