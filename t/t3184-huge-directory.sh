@@ -58,9 +58,37 @@ test_expect_success 'the mount lists it again once it has shrunk' - <<\EOT
 	    zk.delete_async("/top/huge/%s%010d" % ("n" * 99990, number))
 	zk.sync("/")
 	END
-	ls m/top/huge >names && test_grep "^file$" names &&
+	wait_for 30 "ls m/top/huge >names" && test_grep "^file$" names &&
 	cli deleteall /top && ! zk exists /top
 EOT
+
+test_expect_success 'a server with little memory withholds only the lists that it cannot send' '
+	start_zkfsd small clientMemoryLimitMb=8 &&
+	lines "create /top" "create /top/huge" "create /top/huge/file value" | cli &&
+	fill /top/huge 420 10000 && fill /fits 419 10000 &&
+	mount_zkfs tight &&
+	ls tight/fits && is_refused tight
+'
+
+requests_received () {
+	four_letter "$server_port" srvr | sed -n "s/^Received: //p"
+}
+
+test_expect_success 'a file with too many children is not read again and again' '
+	mount_zkfs maker posix && mkdir maker/d && touch maker/d/f && chmod 755 maker/d/f &&
+	umount_zkfs maker && fill /d/f 420 10000 &&
+	mount_zkfs quiet posix,watch=nodes && stat quiet/d && before=$(requests_received) &&
+	for round in 1 2 3 4 5
+	do
+		zk set /d/f $round || return 1
+	done &&
+	test $(($(requests_received) - before)) -lt 200 && umount_zkfs quiet
+'
+
+test_expect_success 'the mount lists the directory once the server has more memory' '
+	stop_server small && sed -i /clientMemoryLimitMb/d small/zoo.cfg && start_zkfsd small &&
+	wait_for 30 "ls tight/top/huge >names" && test_grep "^file$" names && umount_zkfs tight
+'
 
 test_expect_success RELEASED 'a server that ignores the limit sends the list to a mount only once' '
 	own_builddir=$builddir builddir=$release_dir &&

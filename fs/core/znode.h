@@ -137,7 +137,10 @@ struct znode {
 	struct {
 		zxid_t czxid;
 		uint32_t deletes;
+		int32_t child_count;
+		msec_t refused_ms;
 		bool was_refused;
+		bool was_withheld;
 	} unlistable;             /* see znode_limit.c */
 	msec_t checked_ms;        /* loop time of the last reply about it */
 	unsigned checked_round;   /* the cache's round at that reply */
@@ -335,6 +338,8 @@ void znode_acl_drop(struct znode_cache *cache, struct znode *znode);
 
 /* The session has a new connection. Find out whether lists can be limited. */
 void znode_probe_limits(struct fs *fs);
+/* Return whether a refusal of its list still held at the last reply about the znode. */
+bool znode_is_unlistable(const struct znode *znode);
 
 /* ---- znode_shown.c ---- */
 

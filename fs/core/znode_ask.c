@@ -164,7 +164,7 @@ static int store_answer(const struct asking *asking, struct jute_reader *body, u
 	}
 	znode_store_stat(&fs->znodes, znode, &stat);
 	if (is_too_long)
-		znode_note_unlistable(znode);
+		znode_note_unlistable(znode, children.children.count < 0);
 	if (question != ASK_EXISTS)
 		znode->readable = true;
 	/* Whoever may read the znode may read its ACL, so the refusal is outdated. */

@@ -42,10 +42,8 @@ void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked
 
 /* ---- znode_limit.c ---- */
 
-/* The list that belongs to the entry's Stat exceeds ZNODE_LIST_SIZE_MAX. */
-void znode_note_unlistable(struct znode *znode);
-/* Return whether the last Stat shows that this list can only have grown. */
-bool znode_is_unlistable(const struct znode *znode);
+/* The list that belongs to the entry's Stat exceeds ZNODE_LIST_SIZE_MAX or the server's limit. */
+void znode_note_unlistable(struct znode *znode, bool was_withheld);
 
 /* ---- znode_proof.c ---- */
 

@@ -175,7 +175,7 @@ static bool needs_child_watch(struct fs *fs, const struct znode *znode)
 			   !((znode->attrs.has & ATTRS_TYPE) && znode->attrs.type == ATTRS_FILE);
 
 	return fs->options->posix && !has_entries && !znode->refused &&
-	       is_watched_by_name(fs, bytes_of_text(znode->path));
+	       !znode_is_unlistable(znode) && is_watched_by_name(fs, bytes_of_text(znode->path));
 }
 
 static void on_first_attrs(void *data, int32_t code, int error, struct znode *znode)

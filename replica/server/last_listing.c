@@ -56,6 +56,11 @@ void last_listing_write(struct last_listing *last, const struct znode *znode, ms
 	last->used_ms = now_ms;
 }
 
+size_t last_listing_size(const struct last_listing *last, const struct znode *znode)
+{
+	return is_current(last, znode) ? last->encoded.size : 0;
+}
+
 void last_listing_tick(struct last_listing *last, msec_t now_ms)
 {
 	if (last->znode && now_ms - last->used_ms >= LAST_LISTING_KEPT_MS)

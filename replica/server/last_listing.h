@@ -27,6 +27,8 @@ void last_listing_release(struct last_listing *last);
 /* Appends the names of the znode's children as a vector. All znodes must be of one tree. */
 void last_listing_write(struct last_listing *last, const struct znode *znode, msec_t now_ms,
 			struct buf *out);
+/* Returns the size of that vector if the copy is current, and otherwise 0. */
+size_t last_listing_size(const struct last_listing *last, const struct znode *znode);
 /* Frees a copy that has not been used for LAST_LISTING_KEPT_MS. */
 void last_listing_tick(struct last_listing *last, msec_t now_ms);
 

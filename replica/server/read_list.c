@@ -86,14 +86,29 @@ static void write_all_names(struct read *read, const struct znode *znode)
 
 /* ---- the children within a client's limit (src/zk/list_limit.h) ---- */
 
+/* A reply that is sent alone can fill the output, whose capacity stops doubling at its maximum. */
+static int64_t sendable_names_size(const struct read *read)
+{
+	size_t header_size = read->out->size - read->connection->frame_at;
+	size_t other_size = header_size + sizeof(int32_t) + ZK_STAT_SIZE;
+
+	return number_max((int64_t)read->out->size_max - (int64_t)other_size, 0);
+}
+
 static size_t count_within_limit(const struct read *read, const struct znode *znode)
 {
 	const struct znode *child = NULL;
 	struct zk_list_limit limit;
-	size_t count = 0, size = 0;
+	size_t count = 0, size = 0, known_size;
 
 	if (read->opcode != ZK_OP_GET_CHILDREN2 || !zk_list_limit_read(read->body, &limit))
 		return znode_child_count(znode);
+	limit.size_max = (uint32_t)number_min(limit.size_max, sendable_names_size(read));
+	known_size = last_listing_size(&read->server->last_listing, znode);
+	if (known_size > 0 && known_size - sizeof(int32_t) <= limit.size_max)
+		return znode_child_count(znode);
+	if (known_size > 0 && !limit.wants_part)
+		return 0;
 	for (; (child = znode_next_child(znode, child)); count++) {
 		size += sizeof(int32_t) + child->name_size;
 		if (size > limit.size_max)

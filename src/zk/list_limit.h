@@ -11,6 +11,7 @@
  * Each name counts with its 4 length bytes. If the names exceed size_max, the reply has the null
  * vector, or with wants_part the names that fit, but at least one. The watch and the Stat are as
  * usual. Keeper's listRecursive has neither of those, and does not bound the bytes.
+ * The server lowers size_max to what its memory budget lets it send.
  *
  * Apache's server and older releases ignore the limit. Other servers may not, so a client sends it
  * only after a member of the ensemble has proved to be a zkfsd (unreported.h).
