@@ -344,7 +344,7 @@ enum zk_code prep_set_data(struct prep *prep, const struct prep_request *request
 
 	if (code != ZK_OK)
 		return code;
-	if (!zk_path_is_valid(path))
+	if (!zk_path_is_valid(path) || (is_first && version == -1))
 		return ZK_BADARGUMENTS;
 	code = is_first ? find_new(prep, request, path, &znode)
 			: prep_find_permitted(prep, request, path, ZK_PERM_WRITE, &znode);

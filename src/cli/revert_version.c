@@ -68,6 +68,8 @@ static void plan_created(struct planning *planning, struct revert_znode *znode)
 	if (!revert_fits_counter(planning->revert, znode,
 				 (int32_t)number_max(znode->advance_count, 1)))
 		why = "it does not fit in one multi with the value and the counter";
+	if (znode->first_version == -1)
+		why = "no znode can begin with version -1";
 	if (!leader_sets_versions(planning))
 		why = "the leader is Apache ZooKeeper or an older zkfsd";
 	if (why)

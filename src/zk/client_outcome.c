@@ -1,6 +1,7 @@
 #include "src/zk/client_outcome.h"
 
 #include "src/zk/code.h"
+#include "src/zk/first_version.h"
 #include "src/zk/opcode.h"
 
 /* ---- what a request changes ---- */
@@ -44,7 +45,7 @@ static void read_path_version(struct jute_reader *reader, struct zk_change *chan
 	change->version = record.version;
 }
 
-/* A check leaves ret_change as it is. */
+/* A check or a first version leaves ret_change as it is. */
 static void read_operation(struct jute_reader *reader, int32_t opcode, struct zk_change *ret_change)
 {
 	struct zk_change change = {.opcode = opcode, .path = BYTES_NULL, .data = BYTES_NULL};
@@ -60,6 +61,8 @@ static void read_operation(struct jute_reader *reader, int32_t opcode, struct zk
 		read_path_version(reader, &change);
 	else
 		jute_fail(reader);
+	if (opcode == ZK_OP_SET_DATA && zk_first_version_read(change.path, &change.path))
+		return;
 	if (opcode != ZK_OP_CHECK)
 		*ret_change = change;
 }
