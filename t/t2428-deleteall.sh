@@ -40,7 +40,13 @@ test_expect_success 'a znode that vanishes meanwhile is no failure' '
 test_expect_success 'deleteall ends and says so if another client keeps creating' '
 	fill /race 20 50000 &&
 	(export RACE=take && raced "/race/$(printf %050000d 0)" 0 deleteall /race -b 1 2>err) &&
-	test_grep "Failed to delete" err
+	test_grep "Failed to delete" err && test_grep "^Deleted [0-9]* znodes$" err
+'
+
+test_expect_success 'deleteall fails if a batch loses the connection' '
+	fill /cut 3 10 &&
+	(export RACE=cut && ! raced /cut 1 -timeout 3000 deleteall /cut -b 2 2>err) &&
+	test_grep "Failed to delete" err && test_grep "subtree may still exist" err
 '
 
 test_expect_success 'an unreadable directory and the root are refused before any delete' '
@@ -65,5 +71,21 @@ test_expect_success 'ls waits for a reply that keeps arriving' '
 	(server_addr=127.0.0.1:$ret_port && cli -timeout 3000 ls /slow >names) &&
 	test_equal 160 "$(wc -w <names)"
 '
+
+test_expect_success OURS 'a small subtree is deleted without a list' '
+	start_zkfsd small clientMemoryLimitMb=8 && fill /few 100 100 && fill /few 100 100 &&
+	is_deleted /few && test "$(largest_reply)" -lt 20000
+'
+
+test_expect_success OURS 'many wide siblings fit in little client memory' - <<\EOT
+	cli create /siblings &&
+	with_lib "$PYTHON" - "$server_port" <<-\END &&
+	import sys, huge
+	for number in range(128):
+	    huge.fill(sys.argv[1], "/siblings/%d" % number, 50, 5000)
+	END
+	is_deleted /siblings -b 1000 &&
+	four_letter "$server_port" mntr >metrics && test_grep "memory_closed_connections.0" metrics
+EOT
 
 test_done

@@ -1,7 +1,8 @@
 /*
- * deleteall works in rounds, so that neither the server nor zkcli holds a huge list or transaction.
- * A round surveys a part of the subtree, and deletes it in batches, children first. The first
- * survey also shows whether one removeRecursive can do all the work.
+ * deleteall removes a small subtree with one removeRecursive. Otherwise it works in rounds, so that
+ * neither the server nor zkcli holds a huge list or transaction. A round surveys a part of the
+ * subtree, and deletes it in batches, children first. The first survey also shows whether a larger
+ * removeRecursive can do all the work.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +22,8 @@ enum {
 	BATCHES_AT_ONCE = 10,
 	LISTS_AT_ONCE = 128,
 	LIST_SIZE_MAX = 256 << 10,
+	SIBLING_LIST_SIZE_MAX = LIST_SIZE_MAX / 16,
+	UNSURVEYED_COUNT_MAX = 10000,
 	ROUND_COUNT_MAX = 100000,
 	DELETE_SIZE = 16, /* A transaction needs this much for a delete, besides its path. */
 	PROGRESS_INTERVAL_MS = 200,
@@ -52,6 +55,7 @@ struct deletion {
 	const char *failed_path; /* The survey could not list this znode of the stack. */
 	int32_t failed_code;
 	size_t deleted_count;
+	bool has_lost_batch;
 	bool shows_progress;
 	msec_t shown_ms; /* It is 0 while the terminal shows no progress. */
 };
@@ -141,13 +145,14 @@ static int32_t take_list(struct deletion *deletion, struct place *place, struct 
 	return ZK_OK;
 }
 
-static void ask_list(struct deletion *deletion, const char *path, struct answer *answer)
+static void ask_list(struct deletion *deletion, const char *path, uint32_t size_max,
+		     struct answer *answer)
 {
 	struct zk_request request;
 
 	zk_request_get_children2(&request, bytes_of_text(path), false);
 	if (deletion->limits_lists)
-		zk_request_limit_list(&request, (struct zk_list_limit){LIST_SIZE_MAX, true});
+		zk_request_limit_list(&request, (struct zk_list_limit){size_max, true});
 	session_begin(deletion->session, &request, answer);
 }
 
@@ -159,7 +164,9 @@ static void list_top(struct deletion *deletion)
 	size_t top = stack->count - 1, count = 0, size = 0;
 
 	do {
-		ask_list(deletion, stack->items[top - count].path, &answers[count]);
+		/* The server may have to hold all these replies at once. */
+		ask_list(deletion, stack->items[top - count].path,
+			 count == 0 ? LIST_SIZE_MAX : SIBLING_LIST_SIZE_MAX, &answers[count]);
 		size += strlen(stack->items[top - count].path);
 	} while (++count < LISTS_AT_ONCE && count <= top && size < LIST_SIZE_MAX &&
 		 stack->items[top - count].listed == LISTED_NOTHING);
@@ -248,6 +255,7 @@ static bool end_batch(struct deletion *deletion, struct batch *batch, bool may_r
 		show_progress(deletion);
 		return true;
 	}
+	deletion->has_lost_batch |= code == ZK_CONNECTIONLOSS || code == ZK_SESSIONEXPIRED;
 	return may_repeat && (code == ZK_NONODE || code == ZK_NOTEMPTY) &&
 	       delete_range(deletion, batch->begin, batch->end, 1 + count / BATCHES_AT_ONCE);
 }
@@ -282,9 +290,15 @@ static int report_leftovers(struct shell *shell)
 	return SHELL_OK;
 }
 
+static int fail_lost(struct shell *shell)
+{
+	return shell_fail(shell, "The connection was lost, and the subtree may still exist");
+}
+
 static int delete_in_rounds(struct deletion *deletion)
 {
 	struct places *round = &deletion->round;
+	int status;
 
 	while (deletion->failed_code == ZK_OK && round->count > 0 &&
 	       delete_range(deletion, 0, round->count, deletion->batch_count_max)) {
@@ -292,9 +306,17 @@ static int delete_in_rounds(struct deletion *deletion)
 		survey(deletion);
 	}
 	end_progress(deletion);
-	if (deletion->failed_code != ZK_OK)
-		return fail_survey(deletion);
-	return round->count > 0 ? report_leftovers(deletion->shell) : SHELL_OK;
+	if (deletion->failed_code == ZK_OK && round->count == 0)
+		return SHELL_OK;
+	status = deletion->failed_code != ZK_OK ? fail_survey(deletion)
+						: report_leftovers(deletion->shell);
+	if (deletion->has_lost_batch)
+		status = fail_lost(deletion->shell);
+	if (deletion->deleted_count > 0)
+		(void)shell_fail(deletion->shell, "Deleted %s%zu znode%s",
+				 deletion->has_lost_batch ? "at least " : "",
+				 deletion->deleted_count, deletion->deleted_count == 1 ? "" : "s");
+	return status;
 }
 
 /* ---- the command ---- */
@@ -306,23 +328,42 @@ static int64_t atomic_count_max(const struct deletion *deletion)
 			 (deletion->seen_size / deletion->seen_count));
 }
 
-static int delete_surveyed(struct deletion *deletion, const char *whole, int64_t count_max)
+/* Return false if the subtree is known to be unchanged. */
+static bool remove_at_once(struct deletion *deletion, const char *whole, int64_t count_max,
+			   int *ret_status)
 {
 	struct zk_request request;
 	struct answer answer;
 	int32_t code;
 
-	count_max = number_min(count_max, atomic_count_max(deletion));
-	if (!(zk_client_features(client_of(deletion)) & ZK_FEATURE(REMOVE_RECURSIVE)) ||
-	    deletion->known_count > (size_t)count_max)
-		return delete_in_rounds(deletion);
+	if (!(zk_client_features(client_of(deletion)) & ZK_FEATURE(REMOVE_RECURSIVE)))
+		return false;
 	zk_request_remove_recursive(&request, bytes_of_text(whole), (int32_t)count_max);
 	code = session_ask(deletion->session, &request, &answer);
 	answer_release(&answer);
 	if ((code == ZK_CONNECTIONLOSS && !answer.is_unsent) || code == ZK_SESSIONEXPIRED)
-		return shell_fail(deletion->shell,
-				  "The connection was lost, and the subtree may still exist");
-	return code == ZK_OK ? SHELL_OK : delete_in_rounds(deletion);
+		*ret_status = fail_lost(deletion->shell);
+	else if (code == ZK_OK)
+		*ret_status = SHELL_OK;
+	else
+		return false;
+	return true;
+}
+
+static int run_deletion(struct deletion *deletion, const char *whole, int64_t count_max)
+{
+	int status;
+
+	if (remove_at_once(deletion, whole, number_min(count_max, UNSURVEYED_COUNT_MAX), &status))
+		return status;
+	deletion->limits_lists = may_limit_lists(deletion->session);
+	discover(deletion, mem_strdup(whole));
+	survey(deletion);
+	count_max = number_min(count_max, atomic_count_max(deletion));
+	if (count_max > UNSURVEYED_COUNT_MAX && deletion->known_count <= (size_t)count_max &&
+	    remove_at_once(deletion, whole, count_max, &status))
+		return status;
+	return delete_in_rounds(deletion);
 }
 
 /* A count_max of 0 leaves the size of the transactions open. */
@@ -332,15 +373,11 @@ static int delete_subtree(struct shell *shell, const char *whole, int64_t count_
 		.shell = shell,
 		.session = shell->session,
 		.batch_count_max = count_max ? (size_t)count_max : BATCH_DEFAULT,
-		.limits_lists = may_limit_lists(shell->session),
 		.known_count = 1,
 		.shows_progress = isatty(STDERR_FILENO),
 	};
-	int status;
+	int status = run_deletion(&deletion, whole, count_max ? count_max : INT32_MAX);
 
-	discover(&deletion, mem_strdup(whole));
-	survey(&deletion);
-	status = delete_surveyed(&deletion, whole, count_max ? count_max : INT32_MAX);
 	release_places(&deletion.stack);
 	release_places(&deletion.round);
 	return status;

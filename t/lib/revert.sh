@@ -17,6 +17,7 @@ is_back () {
 # With RACE=replace it deletes and creates PATH instead; with RACE=early, before a question for a log.
 # RACE=create and RACE=delete do one of these, and RACE=take creates a sequential znode before every
 # multi, whose name goes to the file "ready". RACE=acl sets the ACL of PATH again, before a setACL.
+# RACE=cut ends the relay instead.
 cat >race.py <<\END
 import os
 import sys
@@ -34,6 +35,8 @@ def interfere():
     if race == "take":
         if other.exists(os.path.dirname(path)):
             print(other.create(path, sequence=True), flush=True)
+    elif race == "cut":
+        os._exit(0)
     elif race == "create":
         other.create(path, b"raced")
     elif race == "delete":
