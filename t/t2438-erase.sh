@@ -127,6 +127,13 @@ test_expect_success 'the multi of another client is a rename only if it moves th
 	test_grep "^/task may be another name" err
 EOT
 
+test_expect_success 'a revert that restores a data version is followed as a rename' '
+	lines "create /rev" "create /rev/a" "set /rev/a REVERTED" | cli && moment=$(now) &&
+	lines "delete /rev/a" "create /rev/b REVERTED" | cli &&
+	cli revert /rev "$moment" && cli delete /rev/a &&
+	erase /rev/a && others_are /rev/b && history_lacks REVERTED
+'
+
 test_expect_success 'a rename onto .data does not cost the children their history' '
 	mkdir a/dir && echo child >a/dir/f && echo value >a/v && mv a/v a/dir/.data &&
 	test_fails_with "/dir got the value" as super erase /v &&

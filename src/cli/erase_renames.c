@@ -182,6 +182,20 @@ static struct edit *edit_new(const struct zk_past_change *change)
 	return edit;
 }
 
+/* A revert restores a data version with a setData right after the create. They are one write. */
+static void add_write(struct search *search, const struct zk_past_change *change)
+{
+	struct edit *later =
+		search->write_count > 0 ? list_item(search->writes.prev, struct edit, link) : NULL;
+
+	if (later && later->opcode == ZK_OP_SET_DATA && bytes_equal(later->path, change->path)) {
+		later->opcode = change->opcode;
+		return;
+	}
+	list_append(&search->writes, &edit_new(change)->link);
+	search->write_count++;
+}
+
 struct bytes renames_swapped_name(struct bytes path)
 {
 	const char *name = zk_path_name(path).data;
@@ -211,8 +225,7 @@ static int take_change(const struct zk_past_change *change, void *data)
 	if (rename_marker_parse(change->path, &marker)) {
 		search->has_marker = true;
 	} else if (change->opcode == ZK_OP_CREATE || change->opcode == ZK_OP_SET_DATA) {
-		list_append(&search->writes, &edit_new(change)->link);
-		search->write_count++;
+		add_write(search, change);
 	} else if (change->opcode == ZK_OP_DELETE && !map_find(&search->deletes, change->path)) {
 		struct edit *edit = edit_new(change);
 
