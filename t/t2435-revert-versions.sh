@@ -2,6 +2,7 @@
 test_description='zkcli revert restores data versions, and names the moment before a deletion'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/revert.sh"
+. "$srcdir/t/lib/huge.sh"
 test_skip_file_without KAZOO
 
 # follow_hint: runs the command that the file err suggests.
@@ -15,8 +16,8 @@ test_expect_success 'only the multi that creates a znode can choose its version,
 	import struct, sys
 	import huge, raw
 	client = huge.connect(sys.argv[1])
-	def first(path, version):
-	    return raw.SET_DATA, raw.string(path + b"//version") + raw.string(b"v") + raw.number(version)
+	def first(path, version, suffix=b"//zkfs-first-version"):
+	    return raw.SET_DATA, raw.string(path + suffix) + raw.string(b"v") + raw.number(version)
 	def last_code(*parts):
 	    body = huge.call(client, raw.multi(parts))
 	    return struct.unpack(">i", body[-13:-9])[0] if body[:4] == raw.number(-1) else 0
@@ -26,6 +27,8 @@ test_expect_success 'only the multi that creates a znode can choose its version,
 	assert last_code(raw.create(b"/u"), first(b"/u", 5), first(b"/u", 4)) == -103
 	assert last_code(first(b"/u", 5)) == -101
 	assert last_code(first(b"", 5)) == last_code(first(b"/t/", 5)) == raw.BAD_ARGUMENTS
+	assert last_code(raw.create(b"/u"), first(b"/u", -1)) == raw.BAD_ARGUMENTS
+	assert last_code(raw.create(b"/u"), first(b"/u", 5, b"//version")) == raw.BAD_ARGUMENTS
 	client.send_frame(raw.request(1, *first(b"/t", 5)))
 	assert client.reply() == (1, raw.BAD_ARGUMENTS)
 	END
@@ -83,6 +86,11 @@ test_expect_success 'the zxid and the time of a deletion lead to the moment befo
 test_expect_success 'other moments get no such hint' '
 	cli delete /h/d/a && cli revert /h "$(now)" 2>err && ! grep "To undo" err &&
 	test_status 1 cli revert /never "$(now)" 2>err && ! grep "To undo" err
+'
+
+test_expect_success 'the search for a hint ends soon in a huge deletion' '
+	fill /huge 50000 10 && cli deleteall /huge &&
+	test_status 1 timeout 30 "$builddir/zkcli" -server "$server_addr" revert /huge "$(now)"
 '
 
 test_done

@@ -19,6 +19,7 @@ struct walker {
 	bool has_moved;                   /* in this round of all members */
 	bool has_failure;                 /* in this round */
 	struct zk_past_moment older;      /* the newest that this round has heard of */
+	size_t empty_page_count;
 };
 
 static bool is_before(struct zk_past_cursor a, struct zk_past_cursor b)
@@ -87,6 +88,9 @@ static int take_page(struct walker *walker, const struct past_answer *answer)
 	walker->has_moved |= move_to(walker, page->next);
 	if (page->is_complete)
 		return take_end(walker, answer);
+	if (page->changes.count == 0 &&
+	    ++walker->empty_page_count == walker->log->empty_page_count_max)
+		return PAST_LOG_STOP;
 	return page->next.zxid < walker->log->first_zxid ? PAST_LOG_STOP : SHELL_OK;
 }
 

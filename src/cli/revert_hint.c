@@ -10,9 +10,13 @@
 /* Deletes of one session belong together unless so much time passes between them. */
 enum { PAUSE_MS = 10000 };
 
+/* A hint is not worth a long wait. For an empty page, the server searches up to 16 MiB. */
+enum { SEARCH_MS_MAX = 5000, EMPTY_PAGE_COUNT_MAX = 4 };
+
 struct search {
 	const struct revert *revert;
 	msec_t named_ms; /* The user has named this time; it is -1 for a zxid or an age. */
+	msec_t deadline_ms;
 	/* These describe the oldest delete so far. */
 	zxid_t zxid;
 	msec_t time_ms;
@@ -32,6 +36,9 @@ static int visit(const struct zk_past_change *change, void *data)
 
 	if (search->zxid ? change->time_ms < search->time_ms - PAUSE_MS : !is_meant(search, change))
 		return PAST_LOG_STOP;
+	/* A moment in the middle of the deletion would be a wrong hint. */
+	if (msec_monotonic() > search->deadline_ms)
+		return SHELL_FAILED;
 	if (search->zxid && change->session_id != search->session_id)
 		return SHELL_OK;
 	/* A revert does not bring back the ephemerals that a session's end has deleted. */
@@ -45,10 +52,12 @@ static int visit(const struct zk_past_change *change, void *data)
 
 zxid_t revert_find_deletion(const struct revert *revert, const char *when_text)
 {
-	struct search search = {.revert = revert, .named_ms = -1};
+	struct search search = {
+		.revert = revert, .named_ms = -1, .deadline_ms = msec_monotonic() + SEARCH_MS_MAX};
 	struct past_log log = {.path = bytes_of_text(revert->znodes->path),
 			       .is_recursive = true,
-			       .last_zxid = revert->then_zxid};
+			       .last_zxid = revert->then_zxid,
+			       .empty_page_count_max = EMPTY_PAGE_COUNT_MAX};
 	struct zk_when when;
 
 	if (zk_when_parse(bytes_of_text(when_text), &when) == 0 && when.kind == ZK_WHEN_TIME)
