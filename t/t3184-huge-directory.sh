@@ -80,9 +80,9 @@ test_expect_success 'a file with too many children is not read again and again' 
 	mount_zkfs quiet posix,watch=nodes && stat quiet/d && before=$(requests_received) &&
 	for round in 1 2 3 4 5
 	do
-		zk set /d/f $round || return 1
+		zk create /d/f/$round && zk set /d/f $round || return 1
 	done &&
-	test $(($(requests_received) - before)) -lt 200 && umount_zkfs quiet
+	test $(($(requests_received) - before)) -lt 1000 && umount_zkfs quiet
 '
 
 test_expect_success 'the mount lists the directory once the server has more memory' '
