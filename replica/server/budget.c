@@ -24,7 +24,7 @@ enum {
 	STOP_SHARE = 8,
 	/* A delete takes this much in the overlay, the write-out and history. */
 	DELETE_SIZE = 512,
-	/* The capacity changes in steps of so many ephemerals. A session can have about 16 steps. */
+	/* The capacity falls in steps of ephemerals. One session can have 16 steps. */
 	EPHEMERALS_STEP = 8192,
 	EPHEMERALS_STEPS_MAX = 16,
 };

@@ -17,7 +17,7 @@ struct heap_trim {
 	char *heap_begin;
 	size_t peak_size; /* of the data in use, since the last pass */
 	msec_t due_ms;    /* of the next slice; INT64_MAX: none is planned */
-	/* A pass makes the heap longer for a moment. The owner sets this if a limit may forbid that. */
+	/* A pass briefly extends the heap. The owner sets this if a limit may forbid that. */
 	bool must_not_grow;
 	bool has_second_pass;
 	bool has_small_pages; /* huge pages were switched off for the heap */

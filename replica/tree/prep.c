@@ -196,8 +196,8 @@ static void put_all_deleted(struct prep *prep, const struct prep_request *reques
 	overlay_visit_ephemerals(&prep->overlay, request->session_id, delete_one, &paths);
 	jute_reader_init(&reader, paths.data, paths.size, paths.size);
 	while (jute_left(&reader) > 0) {
-		overlay_begin(
-			&prep->overlay); /* A close can't fail, so it needs no memory for an undo. */
+		/* A close can't fail, so it needs no memory for an undo. */
+		overlay_begin(&prep->overlay);
 		put_ephemeral_deleted(prep, request->zxid, jute_read_ustring(&reader));
 	}
 	buf_release(&paths);

@@ -360,6 +360,8 @@ static void read_often(struct fake_driver *driver, size_t count, size_t memory_s
 
 static void the_reply_to_a_multi_read_may_take_half_of_the_memory(void **state)
 {
+	const struct budget_plan plan =
+		budget_divide(&(struct budget){.clients_size_max = 70000}, &(struct budget_use){0});
 	struct fake_driver *driver = *state;
 
 	fake_connect(driver, 1);
@@ -370,7 +372,7 @@ static void the_reply_to_a_multi_read_may_take_half_of_the_memory(void **state)
 	driver->is_slow = true;
 	fake_create(driver, 1, "/a", "", ZK_PERSISTENT);
 	read_often(driver, 500, SIZE_MAX);
-	driver->server->config.memory_size_max = 70000;
+	server_limit_memory(driver->server, &plan);
 	fake_commit_all(driver);
 	assert_true(fake_is_closed(driver, 1));
 }
