@@ -156,7 +156,7 @@ test_expect_success APACHE_HTTP 'each value of monitor is one of Apache, by its 
 	http zkfsd keys monitor >zkfsd.monitor &&
 	test_grep "^znode_count int" zkfsd.monitor &&
 	# These are new in 3.9, or our own.
-	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_(memory_|descriptors)|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
+	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_(memory_|descriptors)|^tree_memory_|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
 	test_cmp /dev/null unknown
 '
 
@@ -192,7 +192,7 @@ test_expect_success APACHE_PROMETHEUS 'each metric is one of Apache, by its type
 		start_$kind counting-$kind &&
 		timeout 60 "$PYTHON" ask.py "$metrics_port" GET /metrics >out &&
 		stop_server counting-$kind &&
-		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs_|client_memory_|client_descriptors|limit_|lease_|(planned_)?failover)" | sort >$kind.types || return 1
+		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs_|client_memory_|tree_memory_|client_descriptors|limit_|lease_|(planned_)?failover)" | sort >$kind.types || return 1
 	done &&
 	comm -13 apache.types zkfsd.types >unknown &&
 	test_cmp /dev/null unknown
