@@ -185,10 +185,10 @@ static struct edit *edit_new(const struct zk_past_change *change)
 /* A revert restores a data version with a setData right after the create. They are one write. */
 static void add_write(struct search *search, const struct zk_past_change *change)
 {
-	struct edit *later =
-		search->write_count > 0 ? list_item(search->writes.prev, struct edit, link) : NULL;
+	struct edit *later = list_item(search->writes.prev, struct edit, link);
 
-	if (later && later->opcode == ZK_OP_SET_DATA && bytes_equal(later->path, change->path)) {
+	if (search->write_count > 0 && later->opcode == ZK_OP_SET_DATA &&
+	    bytes_equal(later->path, change->path)) {
 		later->opcode = change->opcode;
 		return;
 	}
