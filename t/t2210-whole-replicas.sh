@@ -39,6 +39,10 @@ test_expect_success 'seeds with damaged disks' '
 	holds $((seeds / 12)) --story torn
 '
 
+test_expect_success 'seeds in which memory is short' '
+	holds $((seeds / 8)) --story full && test "$(count "out of memory")" -ge 1
+'
+
 test_expect_success 'seeds in which things break for long' '
 	holds $((seeds / 20)) --seed 100001 --ms 30000
 '

@@ -10,7 +10,8 @@
 #include "src/zk/record.h"
 
 /* The requests of closed connections are reclaimed when they have this size together. */
-enum { ABANDONED_SIZE_MAX = 1 << 20 };
+/* Closed connections may keep this share of the limit on unapplied requests. */
+enum { ABANDONED_SHARE = 32 };
 
 static const uint8_t root[] = {0, 0, 0, 1, '/'}; /* a sync's body: a path */
 
@@ -85,7 +86,9 @@ void sync_send_barrier(struct server *server)
  */
 void sync_reclaim(struct server *server)
 {
-	if (server->role.learner->abandoned_size < ABANDONED_SIZE_MAX ||
+	size_t size_max = server->config.unapplied_size_max / ABANDONED_SHARE;
+
+	if (server->role.learner->abandoned_size <= size_max ||
 	    server->hold.phase == HOLD_LEADERLESS)
 		return;
 	ask_own_sync(server)->abandoned_size = server->role.learner->abandoned_size;

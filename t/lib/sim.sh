@@ -49,6 +49,9 @@ seed_is_a_run () {
 	! cmp -s first other &&
 	"$simulator" --seed 7 --seeds 3 --hash >first &&
 	"$simulator" --seed 7 --seeds 3 --hash >second &&
+	test_cmp first second &&
+	"$simulator" --seeds 12 | tail -n 1 >first &&
+	"$simulator" --seeds 12 --trace | tail -n 1 >second &&
 	test_cmp first second
 }
 

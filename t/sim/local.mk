@@ -39,6 +39,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
 	%D%/replica/ensemble.c %D%/replica/ensemble.h \
 	%D%/replica/expiry.c %D%/replica/expiry.h \
+	%D%/replica/memory.c %D%/replica/memory.h \
 	%D%/replica/replica.c %D%/replica/replica.h \
 	%D%/replica/rows.c %D%/replica/rows.h \
 	%D%/replica/watch.c \

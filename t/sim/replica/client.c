@@ -217,8 +217,7 @@ void whole_client_check_refused(struct whole_client *client)
 
 		if (whole_check_had(client->check, bytes_of_text(asked->path), asked->data_hash))
 			sim_fail(client->world,
-				 "client %" PRId64
-				 ": %s of %s timed out without effect, and was done",
+				 "client %" PRId64 ": %s of %s failed without effect, and was done",
 				 client->node, zk_opcode_name(asked->opcode), asked->path);
 	}
 }
@@ -227,6 +226,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct asked *asked = data;
 	struct whole_client *client = asked->client;
+	bool is_full = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_SYSTEMERROR;
 
 	sim_trace(client->world, client->node, "outcome", asked->opcode, reply->outcome,
 		  reply->code);
@@ -234,6 +234,9 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		return;
 	client->counts.unknown += reply->outcome == ZK_OUTCOME_UNKNOWN;
 	client->counts.resolved += is_resolved(asked, reply);
+	client->counts.out_of_memory += is_full;
+	if (is_full && (asked->opcode == ZK_OP_DELETE || asked->opcode == ZK_OP_REMOVE_RECURSIVE))
+		sim_fail(client->world, "a delete of %s is refused for memory", asked->path);
 	if (reply->outcome == ZK_OUTCOME_REPLIED) {
 		if (asked->opcode == ZK_OP_GET_DATA || asked->opcode == ZK_OP_EXISTS ||
 		    asked->opcode == ZK_OP_GET_CHILDREN2)
@@ -245,8 +248,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		check_ephemeral(asked, reply);
 	else
 		check_outcome(asked, reply);
-	if (asked->data_hash != 0 &&
-	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->outcome == ZK_OUTCOME_DROPPED)) {
+	if (asked->data_hash != 0 && (is_full || reply->outcome == ZK_OUTCOME_TIMED_OUT ||
+				      reply->outcome == ZK_OUTCOME_DROPPED)) {
 		list_remove(&asked->list);
 		list_append(&client->refused, &asked->list);
 	} else {

@@ -27,6 +27,7 @@
  *  - what was resolved after a loss was done, and what timed out was not, nor is it ever
  *  - of two creates of one ephemeral no more are told as done than were
  *  - its session does not expire during its lease
+ *  - a write that is refused for memory has no effect, and no delete is refused for that
  */
 enum { WHOLE_SENT_MAX = 2048 };
 
@@ -75,6 +76,7 @@ struct whole_client {
 
 	struct {
 		uint64_t writes, reads, events, lives, moves, unknown, resolved, refused;
+		uint64_t out_of_memory;
 		uint64_t kept; /* connections that went on writing in another epoch */
 	} counts;
 	int64_t last_write_us;

@@ -13,6 +13,7 @@ enum {
 	TIMEOUT_TICKS_MIN = 3, /* of a session */
 	TIMEOUT_TICKS_MAX = 20,
 	QUIET_TIMEOUTS = 2,
+	MORE_MEMORY_FACTOR = 100,
 	ANSWERS_US_MAX = 10 * 1000 * 1000,
 };
 
@@ -187,6 +188,8 @@ static void recover(struct sim_ensemble *ensemble, int64_t until_us)
 		whole_client_awake(&clients[i]);
 		clients[i].last_write_us = -1;
 	}
+	for (int i = 0; i < ensemble->count; i++)
+		ensemble->hosts[i]->tree_size_max *= MORE_MEMORY_FACTOR;
 	until_us += ANSWERS_US_MAX;
 	if (!sim_ensemble_need(ensemble, has_everybody_written, until_us,
 			       "not every client has written"))
@@ -242,6 +245,7 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 		sim_tally_add(tally, "lives", client->counts.lives);
 		sim_tally_add(tally, "moves", client->counts.moves);
 		sim_tally_add(tally, "kept", client->counts.kept);
+		sim_tally_add(tally, "out of memory", client->counts.out_of_memory);
 		sim_tally_add(tally, "unknown", client->counts.unknown);
 		sim_tally_add(tally, "resolved", client->counts.resolved);
 	}

@@ -6,6 +6,7 @@
 #include "replica/tree/replay.h"
 #include "src/base/endian.h"
 #include "t/sim/replica/expiry.h"
+#include "t/sim/replica/memory.h"
 
 enum {
 	WALL_SKEW_MS_MAX = 500,
@@ -221,6 +222,7 @@ static bool begin(struct sim_host *host, struct zab_durable *durable)
 	replica_set_mutation(replica->replica, replica->mutation);
 	recover(replica);
 	replica_start(replica->replica, sim_host_now_ms(host), wall_ms(replica));
+	whole_memory_plan(replica);
 	look(replica);
 	return true;
 }
@@ -269,6 +271,7 @@ static void rest(struct sim_host *host)
 {
 	struct whole_replica *replica = whole_replica_of(host);
 
+	whole_memory_plan(replica);
 	replica_set_intake(replica->replica, sim_disk_pending(&host->disk) < replica->pending_max);
 	sim_host_act(host);
 	if (!host->is_up || host->world->has_failed)
@@ -369,6 +372,7 @@ static void note_proposal(struct whole_replica *replica, const struct zab_action
 		return;
 	sim_check_proposed(host->check, host->sid, action->zxid);
 	whole_expiry_check(replica, blob_bytes(action->txn));
+	whole_check_limit_tree(replica->check, host->tree_size_max);
 	whole_check_proposed(replica->check, host->sid, blob_bytes(action->txn),
 			     sim_host_now_ms(host));
 }
@@ -441,11 +445,22 @@ static void note_quorum(struct whole_replica *replica)
 	}
 }
 
+/* A host may crash after a number of actions, so the messages of a trace must not add to it. */
+static bool take_action(struct whole_replica *replica, struct replica_action *ret_action)
+{
+	while (replica_take_action(replica->replica, ret_action)) {
+		if (ret_action->type != REPLICA_ROLE || ret_action->zab.type != ZAB_LOG)
+			return true;
+		sim_host_perform(&replica->host, &ret_action->zab);
+	}
+	return false;
+}
+
 static bool act(struct sim_host *host)
 {
 	struct whole_replica *replica = whole_replica_of(host);
 	struct replica_action action;
-	bool is_any = replica_take_action(replica->replica, &action);
+	bool is_any = take_action(replica, &action);
 
 	look(replica);
 	note_quorum(replica);

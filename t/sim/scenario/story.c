@@ -194,6 +194,27 @@ static void tell_reconfigured(struct sim_ensemble *ensemble)
 		sim_fail(&ensemble->world, "not every server serves");
 }
 
+/* ---- little memory ---- */
+
+static void tell_full(struct sim_ensemble *ensemble)
+{
+	enum {
+		TREE_SIZE_MIN = 4000,
+		TREE_SIZE_MAX = 9000,
+		LARGE_SIZE_MIN = 300,
+		LARGE_SIZE_MAX = 900
+	};
+
+	for (int i = 0; i < ensemble->count; i++) {
+		struct sim_host *host = ensemble->hosts[i];
+
+		host->tree_size_max = life_draw(ensemble, TREE_SIZE_MIN, TREE_SIZE_MAX);
+		host->config.common_txn_size_max =
+			(size_t)life_draw(ensemble, LARGE_SIZE_MIN, LARGE_SIZE_MAX);
+	}
+	tell_new(ensemble);
+}
+
 /* ---- all ---- */
 
 static const struct {
@@ -256,6 +277,7 @@ static const struct {
 				      .voters_min = 3,
 				      .ends_there = true},
 	[SIM_STORY_TORN] = {.name = "torn", .tell = sim_damaged_tail, .voters_min = 3},
+	[SIM_STORY_FULL] = {.name = "full", .tell = tell_full, .is_mixed = true},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",
 				 .tell = sim_past_survivors,

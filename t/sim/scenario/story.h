@@ -70,6 +70,8 @@ enum sim_story {
 	SIM_STORY_MOSTLY_DAMAGED,
 	/* Logs lose their last commit, and no write is lost. Told only when it is asked for. */
 	SIM_STORY_TORN,
+	/* Memory is short, and learners miss large transactions. Told only when it is asked for. */
+	SIM_STORY_FULL,
 	SIM_STORY_COUNT,
 };
 

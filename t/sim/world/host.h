@@ -86,6 +86,7 @@ struct sim_host {
 	bool is_reticent;
 	/* A released version tells of its disk, but has no extensions. */
 	bool is_released;
+	int64_t tree_size_max; /* Its memory holds a tree with this footprint; 0 means any. */
 	/* The syncs of its learners stand still now and then, while much is written. */
 	bool has_stalls;
 	/* Nothing goes wrong by itself, and the tree is written when somebody says so. */
