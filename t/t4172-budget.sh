@@ -80,8 +80,9 @@ test_expect_success OWN_MEMORY 'a tree that grew without a budget gets one allow
 	stop_zkfsd one && set_budget one 0 && start_capped &&
 	top_up one && test_equal 72 "$(tree_mib one)" &&
 	stop_zkfsd one && start_capped && is_full one &&
-	stop_zkfsd one && echo 900000000 >one/data/zkfs-1/memory-baseline && start_capped &&
+	stop_zkfsd one && echo 900000000 999999999 >one/data/zkfs-1/memory-baseline && start_capped &&
 	test "$(metric_at one tree_memory_limit_bytes)" -lt $((80 << 20)) &&
+	top_up one && stop_zkfsd one && start_capped && is_full one &&
 	cli_at one deleteall /leak && wait_for 30 "! test -e one/data/zkfs-1/memory-baseline" &&
 	stop_zkfsd one
 EOT

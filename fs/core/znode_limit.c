@@ -44,7 +44,7 @@ void znode_note_unlistable(struct znode *znode, bool was_withheld)
 		log_warn("fs",
 			 "%s can't be listed, and watchers may miss its events: the names of its "
 			 "%d children exceed %d MiB or what the server's memory allows; "
-			 "use zkcli ls or zkcli deleteall",
+			 "zkcli deleteall works, and zkcli ls if the server has the memory",
 			 znode->path, znode->stat.num_children, ZNODE_LIST_SIZE_MAX >> 20);
 	znode->unlistable.was_refused = true;
 	znode->unlistable.was_withheld = was_withheld;

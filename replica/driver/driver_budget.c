@@ -17,8 +17,9 @@
 #define BASELINE_NAME "memory-baseline"
 
 enum {
-	BASELINE_SIZE_MAX = 16,
-	IMPLAUSIBLE_SHARE = 8,
+	BASELINE_SIZE_MAX = 64,
+	/* A machine's memory can differ by this share after a reboot. */
+	TOLERANCE_SHARE = 64,
 	CONNECTION_SIZE = 4096,
 	TRIM_HEADROOM_SIZE = 96 << 20,
 	TRIM_STEP_SIZE = 4 << 20,
@@ -39,20 +40,30 @@ static void write_baseline(const char *dir, const char *text)
 	free(path);
 }
 
+/* A record from a time with more memory is cut to the present tree, and then written again. */
+static void parse_baseline(struct driver_budget *state, const char *text, int64_t tree_size)
+{
+	char *rest;
+	int64_t inherited_size = number_min(strtoll(text, &rest, 10), state->budget.size);
+	int64_t budget_size = strtoll(rest, NULL, 10);
+
+	state->has_baseline = budget_size > 0 &&
+			      budget_size - budget_size / TOLERANCE_SHARE <= state->budget.size;
+	state->budget.inherited_size =
+		state->has_baseline ? inherited_size : number_min(inherited_size, tree_size);
+}
+
 static void read_baseline(struct driver *driver)
 {
-	struct driver_budget *state = driver->budget;
 	char *path = mem_printf("%s/" BASELINE_NAME, driver->data_path);
-	int64_t recorded, tree_size = replica_memory_use(driver->replica).tree_size;
+	int64_t tree_size = replica_memory_use(driver->replica).tree_size;
 	char *text = NULL;
 	size_t size;
 
-	state->has_baseline = disk_read_file(path, BASELINE_SIZE_MAX, &text, &size) == 0;
-	recorded = state->has_baseline ? strtoll(text, NULL, 10) : tree_size;
-	/* The record may be from a time with more memory. */
-	if (recorded > state->budget.size - state->budget.size / IMPLAUSIBLE_SHARE)
-		recorded = number_min(recorded, tree_size);
-	state->budget.inherited_size = recorded;
+	if (disk_read_file(path, BASELINE_SIZE_MAX, &text, &size) == 0)
+		parse_baseline(driver->budget, text, tree_size);
+	else
+		driver->budget->budget.inherited_size = tree_size;
 	free(text);
 	free(path);
 }
@@ -67,7 +78,8 @@ static void update_baseline(struct driver *driver, int64_t tree_size)
 		return;
 	state->has_baseline = is_large;
 	if (is_large)
-		text = mem_printf("%" PRId64 "\n", state->budget.inherited_size);
+		text = mem_printf("%" PRId64 " %" PRId64 "\n", state->budget.inherited_size,
+				  state->budget.size);
 	else
 		state->budget.inherited_size = 0;
 	driver_change_file(driver, driver->data_path, text, write_baseline);

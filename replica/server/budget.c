@@ -42,6 +42,12 @@ static int64_t allowance_of(const struct budget *budget)
 	return budget->inherited_size + budget->size / ALLOWANCE_SHARE;
 }
 
+/* Locks and sessions may exceed the allowance by their reserve. */
+static bool is_inherited(const struct budget *budget, int64_t tree_size)
+{
+	return tree_size <= growth_capacity(allowance_of(budget)).size_max;
+}
+
 static int64_t closing_size_of(const struct budget *budget, const struct budget_use *use)
 {
 	int64_t steps =
@@ -73,10 +79,10 @@ static void limit_clients(const struct budget *budget, const struct budget_use *
 			  struct budget_plan *plan)
 {
 	int64_t least = reserve_of(budget) / CLIENTS_SHARE;
-	int64_t kept = use->tree_size <= allowance_of(budget) ? 2 * (int64_t)PROGRAM_SIZE
-							      : reserve_of(budget) - least;
+	int64_t kept = is_inherited(budget, use->tree_size) ? 2 * (int64_t)PROGRAM_SIZE
+							    : reserve_of(budget) - least;
 	int64_t size = number_max(budget->size - kept - use->tree_size, least);
-	int64_t needed = number_max(least / 2, 2 * budget->request_size_max);
+	int64_t needed = number_max(least / 2, 2 * number_min(budget->request_size_max, least));
 	size_t rest_size = (size_t)number_max(size - use->connections_size, needed);
 
 	plan->connections_size_max = (size_t)(size - least / 4);
@@ -121,7 +127,7 @@ struct budget_plan budget_divide(const struct budget *budget, const struct budge
 	if (budget->size == 0)
 		return plan;
 	plan.capacity = capacity_of(budget, use);
-	if (use->tree_size > allowance_of(budget))
+	if (!is_inherited(budget, use->tree_size))
 		counted.tree_size += closing_size_of(budget, use);
 	/* Nobody can use the holes that have stopped the tree. */
 	if (budget->stop_size > 0)
@@ -144,10 +150,10 @@ void budget_note_headroom(struct budget *budget, int64_t headroom, int64_t tree_
 	bool has_grown =
 		tree_size > number_max(budget->measured_tree_size, budget->size / STOP_SHARE);
 
-	if (tree_size <= allowance_of(budget))
+	if (is_inherited(budget, tree_size))
 		needed /= HEADROOM_SHARE;
 
-	if (!budget_is_tight(budget, headroom) ||
+	if (headroom >= needed + needed / 2 ||
 	    tree_size < budget->stop_size - budget->stop_size / 4)
 		budget->stop_size = 0;
 	if (headroom < needed && headroom < budget->lowest_headroom && has_grown &&

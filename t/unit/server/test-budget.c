@@ -56,11 +56,22 @@ static void an_inherited_tree_keeps_its_creates_and_its_watches(void **state)
 	budget.inherited_size = 300 * MIB;
 	assert_int_equal(bulk_mib(&budget, 40), 312);
 	assert_true(plan_for(&budget, 305, 40).clients_size_max > 40 * MIB);
+	assert_true(plan_for(&budget, 313, 30).clients_size_max > 30 * MIB);
 	budget_note_headroom(&budget, 20 * MIB, 300 * MIB);
 	budget_note_headroom(&budget, 19 * MIB, 301 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 312);
 	budget_note_headroom(&budget, 5 * MIB, 302 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 302);
+	budget_note_headroom(&budget, 19 * MIB, 302 * MIB);
+	assert_int_equal(bulk_mib(&budget, 0), 312);
+}
+
+static void a_large_jute_maxbuffer_does_not_take_the_reserve(void **state)
+{
+	struct budget budget = small;
+
+	budget.request_size_max = 50 * MIB;
+	assert_int_equal(plan_for(&budget, 288, 0).clients_size_max, 32 * MIB);
 }
 
 static void an_exhausted_heap_stops_growth_until_a_cleanup(void **state)
@@ -217,6 +228,7 @@ int main(void)
 		cmocka_unit_test(clients_and_queues_get_what_the_tree_leaves),
 		cmocka_unit_test(bulk_growth_does_not_displace_watches),
 		cmocka_unit_test(an_inherited_tree_keeps_its_creates_and_its_watches),
+		cmocka_unit_test(a_large_jute_maxbuffer_does_not_take_the_reserve),
 		cmocka_unit_test(an_exhausted_heap_stops_growth_until_a_cleanup),
 		TEST(each_kind_of_growth_leaves_memory_for_the_next),
 		TEST(proposed_growth_counts_before_it_is_applied),
