@@ -78,7 +78,7 @@ ephemerals|standalone||WARN.* $peer: .*jute.maxbuffer.* $session .* path="/2ppp
 ephemerals|follower||WARN.* $peer: .*jute.maxbuffer.* $session .* path="/2ppp
 transaction_size|standalone||WARN.* $peer: .*jute.maxbuffer.* $session opcode=14 .* path="/m0"
 transaction_size|follower||WARN.* $peer: .*jute.maxbuffer.* $session opcode=14 .* path="/m0"
-removal_size|leader|clientMemoryLimitMb=8|WARN.* $host: .* after 11 znodes .*disabledKeeperFeatures=remove_recursive.* $session .* path="/queue"
+removal_memory|leader|memoryLimitMb=32|WARN.* $host: .* only [0-9]* znodes .*disabledKeeperFeatures=remove_recursive.* $session .* path="/queue"
 acl_checks|standalone||WARN.* $peer: .* 134217728 bytes .* $session .* path="/acl"
 acl_checks|leader||WARN.* $host: .* 134217728 bytes .* $session .* path="/acl"
 quota|leader|enforceQuota=true|WARN.* $host: .*enforceQuota.* $session .* path="/q/more"

@@ -102,6 +102,18 @@ test_expect_success 'a full leader survives a frozen follower and a flood of wri
 	kill -s CONT "$(cat "$frozen/pid")" && wait_for 120 "lock_works $frozen" && all_live flood
 EOT
 
+test_expect_success 'a full ensemble removes 20,000 znodes in one transaction' - <<\EOT
+	begin &&
+	greedy "$(cat 1/port)" <<-\END &&
+	Session().do(create(b"/q"), *[multi([create(b"/q/" + b"n" * 67, b"", 2)] * 1000)] * 20)
+	END
+	leak "1 2 3" kilobytes &&
+	greedy "$(cat 1/port)" <<-\END &&
+	Session().do(multi([(503, string(b"/q") + number(-1))]))
+	END
+	test_status 1 cli_at 1 stat /q && all_live removal
+EOT
+
 test_expect_success 'large values are refused while the free memory is in small holes' - <<\EOT
 	begin && leak "1 2 3" kilobytes &&
 	greedy "$(cat 1/port)" <<-\END &&

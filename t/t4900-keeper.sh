@@ -58,7 +58,7 @@ do
 			path = "/keeper/" + args[0]
 			zk.make(path, value="mine")
 			equal(zk(get(path))[0], "mine")
-			equal(zk(multi_read(get("/none"))), [(-1 if "size" in path else 4, NONODE)])
+			equal(zk(multi_read(get("/none"))), [(4 if "flags" in path else -1, NONODE)])
 		EOF
 		reports /keeper/$name
 	'

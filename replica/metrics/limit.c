@@ -60,9 +60,9 @@ static const struct {
 	[LIMIT_TRANSACTION_SIZE] = {"transaction_size",
 				    "request refused: its transaction, with expanded ACLs, would "
 				    "exceed # bytes (twice jute.maxbuffer, at most 64 MiB)"},
-	[LIMIT_REMOVAL_SIZE] = {"removal_size",
-				"request refused: its recursive removal reached a limit after # "
-				"znodes (LIMITS in zkfsd(8))"},
+	[LIMIT_REMOVAL_MEMORY] = {"removal_memory",
+				  "request refused: the free memory allows a recursive removal of "
+				  "only # znodes (zkcli deleteall, memoryLimitMb)"},
 	[LIMIT_ACL_CHECKS] = {"acl_checks", "request refused: its permission checks examine more "
 					    "than # bytes of ACLs and credentials, or it lists "
 					    "too many znodes"},

@@ -33,7 +33,7 @@ enum limit {
 	LIMIT_CREDENTIALS,
 	LIMIT_EPHEMERALS,
 	LIMIT_TRANSACTION_SIZE,
-	LIMIT_REMOVAL_SIZE,
+	LIMIT_REMOVAL_MEMORY,
 	LIMIT_ACL_CHECKS,
 	LIMIT_QUOTA,
 	LIMIT_MEMORY,
@@ -77,6 +77,7 @@ struct limit_hit {
 	int32_t opcode;
 	uint64_t size; /* The request, or else the connection's memory, has so many bytes. */
 	struct bytes path;
+	bool is_removal;     /* A recursive removal has reached the limit. */
 	const char *feature; /* ClickHouse avoids the limit without this feature of Keeper's. */
 };
 

@@ -109,6 +109,7 @@ static void limit_queues(const struct budget *budget, const struct budget_use *u
 	plan->cache_size_max = (size_t)size / CACHE_SHARE;
 	plan->link_size_max = (size_t)size / LINK_SHARE;
 	plan->disk_size_max = (size_t)size / DISK_SHARE;
+	plan->removal_size_max = (size_t)size / 3 * 2;
 }
 
 struct budget_plan budget_divide(const struct budget *budget, const struct budget_use *use)
@@ -120,6 +121,7 @@ struct budget_plan budget_divide(const struct budget *budget, const struct budge
 		.cache_size_max = SIZE_MAX,
 		.disk_size_max = SIZE_MAX,
 		.link_size_max = SIZE_MAX,
+		.removal_size_max = SIZE_MAX,
 		.history_size_max = SIZE_MAX,
 	};
 	struct budget_use counted = *use;

@@ -47,6 +47,7 @@ struct budget_plan {
 	size_t cache_size_max;   /* Recent transactions get this much, and so do their replies. */
 	size_t disk_size_max;    /* It limits what waits for the log or the tree's database. */
 	size_t link_size_max;    /* It limits the output that waits for one learner. */
+	size_t removal_size_max; /* One recursive removal may cost this much. */
 	size_t history_size_max; /* It limits history's queue. */
 };
 

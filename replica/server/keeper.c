@@ -157,11 +157,12 @@ struct prep_removal_limits keeper_removal_limits(void *data)
 	const struct server *server = data;
 	const struct server_config *config = &server->config;
 	msec_t patience_ms = config->large_txn_ms ? config->large_txn_ms(config->ensemble_data) : 0;
+	size_t cost_max = (size_t)msec_min(patience_ms, PATIENCE_MS_MAX) * REMOVAL_COST_PER_MS;
 
 	return (struct prep_removal_limits){
-		.cost_max = config->memory_size_max,
+		.cost_max = config->removal_size_max,
 		.large_cost_max =
-			(size_t)msec_min(patience_ms, PATIENCE_MS_MAX) * REMOVAL_COST_PER_MS,
+			cost_max < config->memory_size_max ? cost_max : config->memory_size_max,
 	};
 }
 
@@ -171,7 +172,7 @@ const char *server_feature_to_disable(const struct server *server, const struct 
 	const struct connection *connection = connection_find(server, hit->connection);
 	zk_features_t features;
 
-	if (hit->limit == LIMIT_REMOVAL_SIZE)
+	if (hit->is_removal)
 		return hit->opcode == ZK_OP_MULTI ? zk_feature_name(ZK_FEATURE_REMOVE_RECURSIVE)
 						  : NULL;
 	if (!connection || connection->is_zkfs_client || zk_opcode_is_write(hit->opcode) ||
@@ -200,7 +201,8 @@ const char *server_hidden_keeper_path(const struct server *server)
 void keeper_note_read(const struct server *server, struct connection *connection, struct bytes path)
 {
 	if (bytes_equal_text(path, ZK_KEEPER_FLAGS_PATH) ||
-	    bytes_equal_text(path, ZK_KEEPER_VERSION_PATH))
+	    (bytes_equal_text(path, ZK_KEEPER_VERSION_PATH) &&
+	     is_real(server, ZK_KEEPER_FLAGS_PATH)))
 		connection->offered_features |= keeper_features(server);
 }
 

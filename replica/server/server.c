@@ -44,6 +44,7 @@ void server_config_init(struct server_config *config)
 		.memory_size_max = SIZE_MAX,
 		.connections_size_max = SIZE_MAX,
 		.unapplied_size_max = SERVER_UNAPPLIED_SIZE_MAX,
+		.removal_size_max = SIZE_MAX,
 		.new_session_cost = 1,
 		.resumed_session_cost = 1,
 		.digest_enabled = true,
@@ -341,6 +342,7 @@ void server_config_limit_memory(struct server_config *config, const struct budge
 	config->unapplied_size_max = plan->unapplied_size_max < SERVER_UNAPPLIED_SIZE_MAX
 					     ? plan->unapplied_size_max
 					     : SERVER_UNAPPLIED_SIZE_MAX;
+	config->removal_size_max = plan->removal_size_max;
 	config->capacity = plan->capacity;
 }
 

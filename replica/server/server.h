@@ -95,6 +95,7 @@ struct server_config {
 	/* The memory budget sets these, and the two before them (budget.h). */
 	size_t connections_size_max;
 	size_t unapplied_size_max;
+	size_t removal_size_max;
 	struct ensemble_capacity capacity;
 	struct bucket_config connects; /* connection_throttle_* */
 	int32_t new_session_cost;      /* in tokens */

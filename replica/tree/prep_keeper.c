@@ -112,7 +112,7 @@ static enum zk_code add_children(struct prep *prep, const struct prep_request *r
 	enum zk_code code;
 
 	if (prep->checked_size + prep->walked_size > AUTH_CHECKED_SIZE_MAX)
-		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_SIZE, subtree->top, ZK_NOTEMPTY);
+		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_WALK, subtree->top, ZK_NOTEMPTY);
 	code = prep_find_permitted(prep, request, path, ZK_PERM_DELETE, &znode);
 	if (code != ZK_OK || znode.child_count == 0)
 		return code;
@@ -123,6 +123,8 @@ static enum zk_code add_children(struct prep *prep, const struct prep_request *r
 		return ZK_NOTEMPTY;
 	prep->walked_size += (VISIT_SIZE + bytes_size(path)) *
 			     overlay_visit_children(&prep->overlay, path, add_path, subtree);
+	if (prep->removal_cost > subtree->limits.cost_max)
+		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_MEMORY, subtree->top, ZK_NOTEMPTY);
 	if (!fits(subtree))
 		return prep_refuse_at(prep, PREP_LIMIT_REMOVAL_SIZE, subtree->top, ZK_NOTEMPTY);
 	return ZK_OK;

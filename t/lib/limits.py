@@ -192,8 +192,8 @@ def hit_transaction_size():
     assert count() == 2
 
 
-def hit_removal_size():
-    session().do(create(b"/queue"), *(create(b"/queue/%0100000d" % n) for n in range(11)),
+def hit_removal_memory():
+    session().do(create(b"/queue"), *(create(b"/queue/%0100000d" % n) for n in range(15)),
                  multi([(503, string(b"/queue") + number(-1))]))
 
 
