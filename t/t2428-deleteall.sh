@@ -23,10 +23,6 @@ test_expect_success 'deleteall takes wide directories at several depths, also wi
 	done
 '
 
-test_expect_success OURS 'the server has built no large reply for that' '
-	test "$(largest_reply)" -lt 600000
-'
-
 test_expect_success OURS 'a limit cuts or withholds a list, and a malformed one is ignored' '
 	huge limits "$server_port"
 '
@@ -49,11 +45,17 @@ test_expect_success 'deleteall fails if a batch loses the connection' '
 	test_grep "Failed to delete" err && test_grep "subtree may still exist" err
 '
 
-test_expect_success 'an unreadable directory and the root are refused before any delete' '
-	lines "create /acl" "create /acl/a" "create /acl/b x world:anyone:c" "create /acl/b/c" | cli &&
+test_expect_success 'the root is refused before any delete' '
+	count=$(cli getAllChildrenNumber /) &&
+	cli deleteall / -b 1 2>err && test_grep "Failed to delete" err &&
+	test_equal "$count" "$(cli getAllChildrenNumber /)"
+'
+
+test_expect_success 'so is an unreadable znode in the middle of a long list' '
+	fill /acl 1500 500 && cli create /acl/b x world:anyone:c && fill /acl 1500 500 &&
 	count=$(cli getAllChildrenNumber /) &&
 	test_fails_with "Insufficient permission : /acl/b" cli deleteall /acl &&
-	cli deleteall / -b 1 2>err && test_grep "Failed to delete" err &&
+	test_fails_with "Insufficient permission : /acl/b" cli deleteall / &&
 	test_equal "$count" "$(cli getAllChildrenNumber /)"
 '
 

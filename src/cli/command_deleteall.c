@@ -3,6 +3,9 @@
  * neither the server nor zkcli holds a huge list or transaction. A round surveys a part of the
  * subtree, and deletes it in batches, children first. The first survey also shows whether a larger
  * removeRecursive can do all the work.
+ *
+ * An unreadable znode must stop the command before it deletes anything. So if one round is not
+ * enough, a rehearsal first visits every znode, except those in a list that is too long to fetch.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +26,7 @@ enum {
 	LISTS_AT_ONCE = 128,
 	LIST_SIZE_MAX = 256 << 10,
 	SIBLING_LIST_SIZE_MAX = LIST_SIZE_MAX / 16,
+	WHOLE_LIST_SIZE_MAX = 64 << 20,
 	UNSURVEYED_COUNT_MAX = 10000,
 	ROUND_COUNT_MAX = 100000,
 	DELETE_SIZE = 16, /* A transaction needs this much for a delete, besides its path. */
@@ -48,6 +52,7 @@ struct deletion {
 	struct session *session;
 	size_t batch_count_max;
 	bool limits_lists;
+	bool is_rehearsal;
 	struct places stack; /* A znode lies below its children. */
 	struct places round; /* The round deletes these, in this order. */
 	size_t seen_count, seen_size;
@@ -125,6 +130,7 @@ static int32_t take_list(struct deletion *deletion, struct place *place, struct 
 {
 	struct zk_get_children2_response list;
 	struct bytes parent = bytes_of_text(place->path), name;
+	bool was_listed = place->listed != LISTED_NOTHING;
 
 	place->listed = LISTED_ALL;
 	if (session_wait(deletion->session, answer) != ZK_OK)
@@ -132,6 +138,11 @@ static int32_t take_list(struct deletion *deletion, struct place *place, struct 
 	zk_get_children2_response_read(&answer->body, &list);
 	if (answer->body.error)
 		return ZK_MARSHALLINGERROR;
+	if (list.children.count < 0) {
+		/* The rehearsal asks for a withheld list once more, with its largest limit. */
+		place->listed = was_listed ? LISTED_ALL : LISTED_PART;
+		return ZK_OK;
+	}
 	if (place->children_left == 0) {
 		place->children_left = number_max(list.stat.num_children, 0);
 		deletion->known_count += (size_t)place->children_left;
@@ -152,7 +163,8 @@ static void ask_list(struct deletion *deletion, const char *path, uint32_t size_
 
 	zk_request_get_children2(&request, bytes_of_text(path), false);
 	if (deletion->limits_lists)
-		zk_request_limit_list(&request, (struct zk_list_limit){size_max, true});
+		zk_request_limit_list(&request,
+				      (struct zk_list_limit){size_max, !deletion->is_rehearsal});
 	session_begin(deletion->session, &request, answer);
 }
 
@@ -162,13 +174,15 @@ static void list_top(struct deletion *deletion)
 	struct places *stack = &deletion->stack;
 	struct answer answers[LISTS_AT_ONCE];
 	size_t top = stack->count - 1, count = 0, size = 0;
+	bool is_withheld = deletion->is_rehearsal && stack->items[top].listed == LISTED_PART;
+	uint32_t top_size_max = is_withheld ? WHOLE_LIST_SIZE_MAX : LIST_SIZE_MAX;
 
 	do {
 		/* The server may have to hold all these replies at once. */
 		ask_list(deletion, stack->items[top - count].path,
-			 count == 0 ? LIST_SIZE_MAX : SIBLING_LIST_SIZE_MAX, &answers[count]);
+			 count == 0 ? top_size_max : SIBLING_LIST_SIZE_MAX, &answers[count]);
 		size += strlen(stack->items[top - count].path);
-	} while (++count < LISTS_AT_ONCE && count <= top && size < LIST_SIZE_MAX &&
+	} while (++count < LISTS_AT_ONCE && !is_withheld && count <= top && size < LIST_SIZE_MAX &&
 		 stack->items[top - count].listed == LISTED_NOTHING);
 	for (size_t i = 0; i < count; i++) {
 		if (deletion->failed_code == ZK_OK) {
@@ -211,6 +225,30 @@ static int fail_survey(const struct deletion *deletion)
 	(void)shell_fail_code(deletion->shell, &answer, path);
 	free(path);
 	return SHELL_FAILED;
+}
+
+static int rehearse(struct shell *shell, const char *whole)
+{
+	struct deletion rehearsal = {
+		.shell = shell,
+		.session = shell->session,
+		.limits_lists = may_limit_lists(shell->session),
+		.is_rehearsal = true,
+		.shows_progress = isatty(STDERR_FILENO),
+		.known_count = 1,
+	};
+	int status;
+
+	discover(&rehearsal, mem_strdup(whole));
+	while (rehearsal.stack.count > 0 && rehearsal.failed_code == ZK_OK) {
+		survey(&rehearsal);
+		release_places(&rehearsal.round);
+		show_progress(&rehearsal);
+	}
+	end_progress(&rehearsal);
+	status = rehearsal.failed_code == ZK_OK ? SHELL_OK : fail_survey(&rehearsal);
+	release_places(&rehearsal.stack);
+	return status;
 }
 
 /* ---- batches ---- */
@@ -363,6 +401,9 @@ static int run_deletion(struct deletion *deletion, const char *whole, int64_t co
 	if (count_max > UNSURVEYED_COUNT_MAX && deletion->known_count <= (size_t)count_max &&
 	    remove_at_once(deletion, whole, count_max, &status))
 		return status;
+	if (deletion->failed_code == ZK_OK && deletion->stack.count > 0 &&
+	    rehearse(deletion->shell, whole) != SHELL_OK)
+		return SHELL_FAILED;
 	return delete_in_rounds(deletion);
 }
 
@@ -397,7 +438,8 @@ int command_deleteall(struct shell *shell, const struct arguments *arguments)
 	whole = session_path(shell->session, path);
 	/* No server deletes the root, and the rounds would learn that only at their end. */
 	if (strcmp(whole, "/") == 0)
-		status = report_leftovers(shell);
+		status =
+			rehearse(shell, whole) == SHELL_OK ? report_leftovers(shell) : SHELL_FAILED;
 	else
 		status = delete_subtree(shell, whole, count_text ? number_max(count_max, 1) : 0);
 	free(whole);
