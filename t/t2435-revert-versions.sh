@@ -90,7 +90,8 @@ test_expect_success 'other moments get no such hint' '
 
 test_expect_success 'the search for a hint ends soon in a huge deletion' '
 	fill /huge 50000 10 && cli deleteall /huge &&
-	test_status 1 timeout 30 "$builddir/zkcli" -server "$server_addr" revert /huge "$(now)"
+	test_status 1 timeout 30 "$builddir/zkcli" -server "$server_addr" revert /huge "$(now)" 2>err &&
+	test_grep "To undo" err
 '
 
 test_done

@@ -92,8 +92,10 @@ static int may_name(struct listing *listing, const struct undo_log_change *chang
 		directory = &listing->directories[depth++ % DIRECTORIES_KEPT];
 		error = find_directory(listing->inquiry, directory, bytes_of(path, size), zxid);
 		/* The transaction may have deleted the directory, too. */
-		if (error == 0 && !directory->exists)
+		if (error == 0 && !directory->exists) {
 			error = look_at(listing->inquiry, directory, zxid - 1);
+			directory->last_zxid = zxid;
+		}
 		if (error < 0 || !directory->is_listable)
 			return error;
 	}

@@ -165,7 +165,8 @@ static int carry_out(struct revert *revert, const struct arguments *arguments)
 
 static void suggest_earlier_moment(const struct revert *revert, const struct arguments *arguments)
 {
-	zxid_t zxid = revert_find_deletion(revert, arguments->operands[1]);
+	bool is_certain;
+	zxid_t zxid = revert_find_deletion(revert, arguments->operands[1], &is_certain);
 	char *command;
 
 	if (zxid <= 0)
@@ -174,6 +175,9 @@ static void suggest_earlier_moment(const struct revert *revert, const struct arg
 	(void)shell_fail(revert->shell,
 			 "To undo the deletion that began at zxid 0x%" PRIx64 ", run: %s",
 			 (uint64_t)zxid, command);
+	if (!is_certain)
+		(void)shell_fail(revert->shell, "The search ended early, and the deletion may have "
+						"begun before that; zkcli log -R shows all of it");
 	free(command);
 }
 

@@ -88,9 +88,12 @@ static int take_page(struct walker *walker, const struct past_answer *answer)
 	walker->has_moved |= move_to(walker, page->next);
 	if (page->is_complete)
 		return take_end(walker, answer);
-	if (page->changes.count == 0 &&
-	    ++walker->empty_page_count == walker->log->empty_page_count_max)
+	if (page->changes.count > 0) {
+		walker->empty_page_count = 0;
+	} else if (++walker->empty_page_count == walker->log->empty_page_count_max) {
+		walker->log->has_missed = true;
 		return PAST_LOG_STOP;
+	}
 	return page->next.zxid < walker->log->first_zxid ? PAST_LOG_STOP : SHELL_OK;
 }
 

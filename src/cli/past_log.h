@@ -11,7 +11,7 @@ struct past_log {
 	zxid_t last_zxid;  /* of the newest, or 0 for no limit */
 	msec_t first_ms;   /* The walk ends at a change that is older than this time. */
 	bool is_verbose;   /* Print the span of each member, and what is missing. */
-	/* The walk ends after so many pages without a change, or never for 0. */
+	/* The walk ends after so many pages in a row without a change, or never for 0. */
 	size_t empty_page_count_max;
 
 	/*

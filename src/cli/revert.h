@@ -127,8 +127,12 @@ bool revert_fits_counter(const struct revert *revert, const struct revert_znode 
 /* revert_version.c: once the counters are planned, choose the versions, and name the lost ones. */
 void revert_plan_versions(struct revert *revert);
 
-/* revert_hint.c: return the first zxid of the deletion that the user has probably meant, or 0. */
-zxid_t revert_find_deletion(const struct revert *revert, const char *when_text);
+/*
+ * revert_hint.c: return the first zxid of the deletion that the user has probably meant, or 0.
+ * It is not certain if the search has ended early.
+ */
+zxid_t revert_find_deletion(const struct revert *revert, const char *when_text,
+			    bool *ret_is_certain);
 
 /* ---- revert_request.c ---- */
 

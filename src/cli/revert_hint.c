@@ -36,7 +36,6 @@ static int visit(const struct zk_past_change *change, void *data)
 
 	if (search->zxid ? change->time_ms < search->time_ms - PAUSE_MS : !is_meant(search, change))
 		return PAST_LOG_STOP;
-	/* A moment in the middle of the deletion would be a wrong hint. */
 	if (msec_monotonic() > search->deadline_ms)
 		return SHELL_FAILED;
 	if (search->zxid && change->session_id != search->session_id)
@@ -50,7 +49,8 @@ static int visit(const struct zk_past_change *change, void *data)
 	return SHELL_OK;
 }
 
-zxid_t revert_find_deletion(const struct revert *revert, const char *when_text)
+zxid_t revert_find_deletion(const struct revert *revert, const char *when_text,
+			    bool *ret_is_certain)
 {
 	struct search search = {
 		.revert = revert, .named_ms = -1, .deadline_ms = msec_monotonic() + SEARCH_MS_MAX};
@@ -62,5 +62,7 @@ zxid_t revert_find_deletion(const struct revert *revert, const char *when_text)
 
 	if (zk_when_parse(bytes_of_text(when_text), &when) == 0 && when.kind == ZK_WHEN_TIME)
 		search.named_ms = when.value;
-	return past_log_walk(revert->shell, &log, visit, &search) == SHELL_OK ? search.zxid : 0;
+	*ret_is_certain =
+		past_log_walk(revert->shell, &log, visit, &search) == SHELL_OK && !log.has_missed;
+	return search.zxid;
 }
