@@ -449,7 +449,8 @@ static void note_quorum(struct whole_replica *replica)
 static bool take_action(struct whole_replica *replica, struct replica_action *ret_action)
 {
 	while (replica_take_action(replica->replica, ret_action)) {
-		if (ret_action->type != REPLICA_ROLE || ret_action->zab.type != ZAB_LOG)
+		if (ret_action->type != REPLICA_PEER || ret_action->zab.type != ZAB_LOG ||
+		    ret_action->zab.level != LOG_LEVEL_DEBUG)
 			return true;
 		sim_host_perform(&replica->host, &ret_action->zab);
 	}
