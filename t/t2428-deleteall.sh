@@ -90,4 +90,17 @@ test_expect_success OURS 'many wide siblings fit in little client memory' - <<\E
 	four_letter "$server_port" mntr >metrics && test_grep "memory_closed_connections.0" metrics
 EOT
 
+test_expect_success OURS 'deleteall displaces no watcher' - <<\EOT
+	fill /beside 700 5000 &&
+	with_lib "$PYTHON" - "$server_port" "$builddir/zkcli" -server "$server_addr" <<-\END &&
+	import subprocess, sys, huge, raw
+	watcher = huge.connect(sys.argv[1])
+	for number in range(60):
+	    huge.call(watcher, raw.watch_missing([b"/%0100000d" % number]))
+	subprocess.run([*sys.argv[2:], "deleteall", "/beside"], check=True)
+	assert not huge.call(watcher, raw.read(raw.EXISTS, b"/beside"))
+	END
+	test "$(largest_reply)" -lt 600000
+EOT
+
 test_done

@@ -294,15 +294,16 @@ test_expect_success 'a multiRead ends without a reply when its watches exceed th
 	test_grep limit=client_memory server/log
 '
 
-test_expect_success 'the removals of a multi together must fit in the memory for clients' '
+test_expect_success 'only removals beyond one transaction must fit in the memory for clients' '
 	run <<-\EOF &&
 		zk.make_directory("/one", 3826)
 		zk.make("/two", "/two/" + "n" * 1000)
 		equal(zk(multi(remove_all("/one"), remove_all("/two"))), [(-1, 0), (-1, NOTEMPTY)])
 		assert zk.drop("/one")
 		zk.make_directory("/short", 40000, path_size=12)
-		equal(zk(remove_all("/short")), NOTEMPTY)
+		equal(zk(remove_all("/short")), None)
 	EOF
+	test_grep "remove_recursive; limit=transaction_size" server/log &&
 	reports disabledKeeperFeatures=remove_recursive
 '
 

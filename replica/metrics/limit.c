@@ -152,6 +152,8 @@ void limit_describe(const struct limit_hit *hit, struct buf *text)
 	buf_append(text, sentence, value_at);
 	if (sentence[value_at])
 		buf_printf(text, "%" PRIu64 "%s", hit->max, sentence + value_at + 1);
+	if (hit->is_removal)
+		buf_append_text(text, "; see removal_memory in zkfsd(8)");
 	if (hit->feature)
 		buf_printf(text, "; ClickHouse avoids this limit with disabledKeeperFeatures=%s",
 			   hit->feature);

@@ -56,11 +56,18 @@ static int64_t closing_size_of(const struct budget *budget, const struct budget_
 	return number_min(steps * EPHEMERALS_STEP * DELETE_SIZE, budget->size / 4);
 }
 
+/* Clients must be able to read and replace the largest value, also when the tree is full. */
+static int64_t requests_size_of(const struct budget *budget)
+{
+	return number_min(2 * budget->request_size_max, budget->size / 4);
+}
+
 static struct ensemble_capacity capacity_of(const struct budget *budget,
 					    const struct budget_use *use)
 {
 	int64_t reserve = reserve_of(budget);
-	int64_t usable_size = budget->size - reserve - closing_size_of(budget, use);
+	int64_t excess_size = number_max(requests_size_of(budget) - 2 * reserve / CLIENTS_SHARE, 0);
+	int64_t usable_size = budget->size - reserve - excess_size - closing_size_of(budget, use);
 	int64_t size = number_max(usable_size, allowance_of(budget));
 	int64_t lasting_size = use->watches_size + use->connections_size;
 	int64_t left_size = usable_size + reserve / CLIENTS_SHARE / 2 - lasting_size;
@@ -82,7 +89,7 @@ static void limit_clients(const struct budget *budget, const struct budget_use *
 	int64_t kept = is_inherited(budget, use->tree_size) ? 2 * (int64_t)PROGRAM_SIZE
 							    : reserve_of(budget) - least;
 	int64_t size = number_max(budget->size - kept - use->tree_size, least);
-	int64_t needed = number_max(least / 2, 2 * number_min(budget->request_size_max, least));
+	int64_t needed = number_max(least / 2, requests_size_of(budget));
 	size_t rest_size = (size_t)number_max(size - use->connections_size, needed);
 
 	plan->connections_size_max = (size_t)(size - least / 4);
@@ -102,14 +109,14 @@ static void limit_queues(const struct budget *budget, const struct budget_use *u
 	/* The rest of the free memory may be in holes that are too small for a queue. */
 	if (budget->measured_tree_size > 0)
 		size = number_min(size, budget->headroom);
-	size = number_max(size, least);
 	if (size >= PLENTY_SIZE)
 		return;
+	plan->removal_size_max = (size_t)number_max(size, least / 4) / 3 * 2;
+	size = number_max(size, least);
 	plan->unapplied_size_max = (size_t)size / UNAPPLIED_SHARE;
 	plan->cache_size_max = (size_t)size / CACHE_SHARE;
 	plan->link_size_max = (size_t)size / LINK_SHARE;
 	plan->disk_size_max = (size_t)size / DISK_SHARE;
-	plan->removal_size_max = (size_t)size / 3 * 2;
 }
 
 struct budget_plan budget_divide(const struct budget *budget, const struct budget_use *use)

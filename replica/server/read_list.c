@@ -92,6 +92,8 @@ static int64_t sendable_names_size(const struct read *read)
 	size_t header_size = read->out->size - read->connection->frame_at;
 	size_t other_size = header_size + sizeof(int32_t) + ZK_STAT_SIZE;
 
+	/* The output may have half of the memory for clients, but watches take their part. */
+	other_size += read->server->watches.size / 2;
 	return number_max((int64_t)read->out->size_max - (int64_t)other_size, 0);
 }
 

@@ -9,7 +9,6 @@
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
-/* The requests of closed connections are reclaimed when they have this size together. */
 /* Closed connections may keep this share of the limit on unapplied requests. */
 enum { ABANDONED_SHARE = 32 };
 

@@ -1,6 +1,6 @@
 /*
  * deleteall removes a small subtree with one removeRecursive. Otherwise it works in rounds, so that
- * neither the server nor zkcli holds a huge list or transaction. A round surveys a part of the
+ * lists and transactions stay short, however large the subtree is. A round surveys a part of the
  * subtree, and deletes it in batches, children first. The first survey also shows whether a larger
  * removeRecursive can do all the work.
  *

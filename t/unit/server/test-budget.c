@@ -62,6 +62,7 @@ static void an_inherited_tree_keeps_its_creates_and_its_watches(void **state)
 	assert_int_equal(bulk_mib(&budget, 0), 312);
 	budget_note_headroom(&budget, 5 * MIB, 302 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 302);
+	assert_int_equal(plan_for(&budget, 302, 0).removal_size_max, 8 * MIB);
 	budget_note_headroom(&budget, 19 * MIB, 302 * MIB);
 	assert_int_equal(bulk_mib(&budget, 0), 312);
 }
@@ -71,7 +72,8 @@ static void a_large_jute_maxbuffer_does_not_take_the_reserve(void **state)
 	struct budget budget = small;
 
 	budget.request_size_max = 50 * MIB;
-	assert_int_equal(plan_for(&budget, 288, 0).clients_size_max, 32 * MIB);
+	assert_int_equal(bulk_mib(&budget, 0), 224);
+	assert_int_equal(plan_for(&budget, 224, 0).clients_size_max, 96 * MIB);
 }
 
 static void an_exhausted_heap_stops_growth_until_a_cleanup(void **state)

@@ -292,9 +292,10 @@ static void removals_that_fit_in_the_memory_take_turns(void **state)
 	fake_connect(driver, 2);
 	make_directory(driver, "/a", 100);
 	make_directory(driver, "/b", 100);
-	driver->server->config.memory_size_max = 50000;
+	driver->server->config.removal_size_max = 50000;
 	remove_all(driver, 1, "/a");
 	assert_int_equal(fake_take_code(driver, 1), ZK_NOTEMPTY);
+	driver->server->config.removal_size_max = 100000;
 	driver->server->config.memory_size_max = 100000;
 	driver->is_slow = true;
 	remove_all(driver, 1, "/a");
