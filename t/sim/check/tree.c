@@ -73,7 +73,6 @@ struct whole_check {
 	size_t removed;
 	zxid_t acknowledged;
 	int64_t confirmed_us;
-	int64_t tree_size_max;
 	/* Of the transaction at hand. */
 	struct map noted; /* struct noted */
 };
@@ -501,24 +500,6 @@ static void check_removal(struct whole_check *check, zxid_t zxid, struct bytes p
 	check->removed++;
 }
 
-/* ---- memory ---- */
-
-void whole_check_limit_tree(struct whole_check *check, int64_t size_max)
-{
-	if (size_max > check->tree_size_max)
-		check->tree_size_max = size_max;
-}
-
-static void check_growth(struct whole_check *check, const struct txn *txn)
-{
-	int64_t excess = (int64_t)tree_footprint(check->model) - check->tree_size_max;
-
-	if (check->tree_size_max > 0 && excess > 0 && txn->header.type == ZK_OP_CREATE2 &&
-	    !txn->record.create.ephemeral)
-		sim_fail(check->world, "0x%" PRIx64 " makes the tree %" PRId64 " bytes too large",
-			 txn->header.zxid, excess);
-}
-
 /* ---- what is delivered ---- */
 
 static void append(struct whole_check *check, int64_t sid, zxid_t zxid, struct blob *blob)
@@ -554,7 +535,6 @@ static void append(struct whole_check *check, int64_t sid, zxid_t zxid, struct b
 		add_version(check, zxid, map_entry_key(at));
 	forget_noted(check);
 	follow_session(check, &txn);
-	check_growth(check, &txn);
 	entry->digest = tree_digest(check->model);
 	if (has_sum(zxid))
 		entry->sum = tree_sum(check->model);

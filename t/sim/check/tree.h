@@ -29,7 +29,6 @@
  *     leader was told of it last, or began to lead.
  *  7. No server welcomes a session whose closeSession it has applied.
  *  8. At the end all trees are the model, Stat for Stat, and so are the sessions.
- *  9. No create of a persistent znode makes the tree larger than any leader could hold.
  *
  * What clients see (replica/client.h) is compared with the model at the zxid of the reply.
  */
@@ -48,8 +47,6 @@ void whole_check_tree(struct whole_check *check, int64_t sid, const struct tree 
 /* The same, Stat for Stat, at the end of the history. */
 void whole_check_final(struct whole_check *check, int64_t sid, const struct tree *tree);
 zxid_t whole_check_last(const struct whole_check *check);
-/* A leader can hold a tree with that footprint. The value 0 is ignored. */
-void whole_check_limit_tree(struct whole_check *check, int64_t size_max);
 
 /* ---- a leader's sessions, in the time of its clock ---- */
 

@@ -1,5 +1,10 @@
 #include "t/sim/replica/memory.h"
 
+#include <inttypes.h>
+
+#include "replica/tree/txn.h"
+#include "src/zk/opcode.h"
+
 enum { RESERVE_SIZE = 2000, QUEUE_SIZE_MAX = 2000 };
 
 void whole_memory_plan(struct whole_replica *replica)
@@ -18,4 +23,18 @@ void whole_memory_plan(struct whole_replica *replica)
 	replica_set_checkup(replica->replica,
 			    &(struct ensemble_checkup){.capacity = plan.capacity});
 	replica_limit_memory(replica->replica, plan);
+}
+
+void whole_memory_check(struct whole_replica *replica, struct bytes txn)
+{
+	const struct sim_host *host = &replica->host;
+	const struct tree *tree = replica_tree(replica->replica);
+	/* The tree already has the ACLs of later proposals. */
+	int64_t size = (int64_t)(tree_footprint(tree) - tree_acls_footprint(tree));
+	struct txn last;
+
+	if (host->tree_size_max == 0 || size <= host->tree_size_max || txn_decode(txn, &last))
+		return;
+	if (last.header.type == ZK_OP_CREATE2 && !last.record.create.ephemeral)
+		sim_fail(host->world, "0x%" PRIx64 " makes the tree too large", last.header.zxid);
 }

@@ -9,4 +9,7 @@
  */
 void whole_memory_plan(struct whole_replica *replica);
 
+/* A leader has just applied its transaction. If that created a persistent znode, the tree fits. */
+void whole_memory_check(struct whole_replica *replica, struct bytes txn);
+
 #endif

@@ -93,6 +93,8 @@ static void look_at_txns(struct whole_replica *replica, zxid_t zxid)
 	     row = sim_disk_next_row(&host->disk, row->zxid)) {
 		(void)sim_check_delivered(host->check, host->sid, row->zxid, blob_bytes(row->txn));
 		whole_check_delivered(replica->check, host->sid, row->zxid, row->txn);
+		if (row->zxid == zxid && leads(replica) && zxid_epoch(zxid) == host->epoch)
+			whole_memory_check(replica, blob_bytes(row->txn));
 	}
 }
 
@@ -372,7 +374,6 @@ static void note_proposal(struct whole_replica *replica, const struct zab_action
 		return;
 	sim_check_proposed(host->check, host->sid, action->zxid);
 	whole_expiry_check(replica, blob_bytes(action->txn));
-	whole_check_limit_tree(replica->check, host->tree_size_max);
 	whole_check_proposed(replica->check, host->sid, blob_bytes(action->txn),
 			     sim_host_now_ms(host));
 }
