@@ -67,7 +67,8 @@ static struct ensemble_capacity capacity_of(const struct budget *budget,
 {
 	int64_t reserve = reserve_of(budget);
 	int64_t excess_size = number_max(requests_size_of(budget) - 2 * reserve / CLIENTS_SHARE, 0);
-	int64_t usable_size = budget->size - reserve - excess_size - closing_size_of(budget, use);
+	int64_t kept_size = number_min(reserve + excess_size, budget->size / 2);
+	int64_t usable_size = budget->size - kept_size - closing_size_of(budget, use);
 	int64_t size = number_max(usable_size, allowance_of(budget));
 	int64_t lasting_size = use->watches_size + use->connections_size;
 	int64_t left_size = usable_size + reserve / CLIENTS_SHARE / 2 - lasting_size;
@@ -89,7 +90,8 @@ static void limit_clients(const struct budget *budget, const struct budget_use *
 	int64_t kept = is_inherited(budget, use->tree_size) ? 2 * (int64_t)PROGRAM_SIZE
 							    : reserve_of(budget) - least;
 	int64_t size = number_max(budget->size - kept - use->tree_size, least);
-	int64_t needed = number_max(least / 2, requests_size_of(budget));
+	int64_t affordable = number_max(size - use->connections_size, least) + least;
+	int64_t needed = number_max(least / 2, number_min(requests_size_of(budget), affordable));
 	size_t rest_size = (size_t)number_max(size - use->connections_size, needed);
 
 	plan->connections_size_max = (size_t)(size - least / 4);

@@ -74,6 +74,9 @@ static void a_large_jute_maxbuffer_does_not_take_the_reserve(void **state)
 	budget.request_size_max = 50 * MIB;
 	assert_int_equal(bulk_mib(&budget, 0), 224);
 	assert_int_equal(plan_for(&budget, 224, 0).clients_size_max, 96 * MIB);
+	assert_int_equal(plan_for(&budget, 288, 0).clients_size_max, 32 * MIB);
+	budget.size = 128 * MIB;
+	assert_int_equal(bulk_mib(&budget, 0), 64);
 }
 
 static void an_exhausted_heap_stops_growth_until_a_cleanup(void **state)
