@@ -11,7 +11,7 @@
  *
  * A large tree that a start finds may grow a little, because an earlier release may have served it.
  * That must not repeat at each restart. So once the tree takes half of the budget, the file
- * memory-baseline records how much of it was inherited, and the budget, as decimal numbers of bytes.
+ * memory-baseline records how much of it was inherited, and the budget, in bytes.
  */
 struct driver_budget {
 	struct budget budget;
