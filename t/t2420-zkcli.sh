@@ -32,7 +32,8 @@ make_alike () {
 		-e 's/ zxid: -?[0-9]+$//' -e 's/^org\.apache\.[A-Za-z.]*: //' \
 		-e '/^SLF4J/d' -e '/^log4j:/d' -e '/^[+] /d' "$1" >"$1.alike"
 	grep '^WatchedEvent' "$1.alike" | grep -v type:None | sort >"$1.events"
-	grep -v -e '^WatchedEvent' -e '^WATCHER::$' -e '^$' "$1.alike" >"$1.rest"
+	# An event can interrupt another line, so it is removed with both of its newlines.
+	sed -zE 's/\n(WATCHER::|WatchedEvent[^\n]*)\n//g' "$1.alike" | grep -v '^$' >"$1.rest"
 }
 
 test_expect_success 'a server' - <<\EOT
