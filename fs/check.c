@@ -128,11 +128,9 @@ static void check_nodes(const struct fs *fs)
 static void check_handle(const struct file *file, const struct handle *handle)
 {
 	ASSERT(handle->file == file);
-	ASSERT(!handle->creates || file->unborn);
-	ASSERT(!handle->sent_path || file->committing == handle);
-	ASSERT(!handle->retry || file->committing == handle);
-	ASSERT(list_is_empty(&handle->waiting) || handle_is_committing(handle));
-	ASSERT(list_is_empty(&handle->waiting_next) || file->committing == handle);
+	ASSERT(handle->origin != HANDLE_CREATES || file->unborn);
+	ASSERT(commit_is_under_way(&handle->commit) == (file->committing == handle));
+	commit_check(&handle->commit);
 	/* The kernel sends nothing more for a released handle, so only its commit can end it. */
 	ASSERT(!handle->released || handle->use_count > 0 || handle_is_committing(handle));
 }

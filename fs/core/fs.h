@@ -141,6 +141,7 @@
  *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
+ *	commit_state the states of that commit, and their legal moves
  *	fence        makes a commit depend on the znode of the handle's lock
  *	owner        has a quorum confirm that an ephemeral belongs to this session
  *	ttl          renews the files that this mount has created with a TTL

@@ -31,9 +31,8 @@ static void on_idle(uv_timer_t *timer)
 		struct handle *handle = list_item(first, struct handle, idle);
 
 		heap_remove(&files->idle, first);
-		if (handle->retry) {
-			ASSERT(handle->file->committing == handle && !handle->sent_path);
-			handle->retry = false;
+		if (handle->commit.state == COMMIT_PAUSED) {
+			commit_enter(&handle->commit, COMMIT_DECIDING);
 			commit_proceed(handle);
 		} else {
 			handle_commit(handle, NULL, NULL);
@@ -64,7 +63,7 @@ static void update_idle(struct handle *handle)
 		handle->dirty_ms = 0;
 	else if (handle->dirty_ms == 0)
 		handle->dirty_ms = now_ms;
-	if (handle->retry)
+	if (handle->commit.state == COMMIT_PAUSED)
 		return;
 	if (handle->dirty_ms && fs->options->commit_ms > 0)
 		commit_ms = now_ms + fs->options->commit_ms;
@@ -112,8 +111,9 @@ static void wake(struct list *list, int error)
 
 static void take_turn(struct handle *handle)
 {
-	handle->turn = ++handle->file->fs->files->queued_count;
-	list_append(&handle->file->queue, &handle->queued);
+	commit_enter(&handle->commit, COMMIT_QUEUED);
+	handle->commit.turn = ++handle->file->fs->files->queued_count;
+	list_append(&handle->file->queue, &handle->commit.queued);
 }
 
 /* Only an earlier turn is waited for, so no two commits wait for each other. */
@@ -122,8 +122,8 @@ static bool follows_released(const struct handle *handle)
 	list_for_each (&handle->file->fs->files->released, at) {
 		const struct handle *other = list_item(at, struct handle, released_link);
 
-		if (other->file != handle->file && other->turn < handle->turn && !other->late &&
-		    handle_is_committing(other))
+		if (other->file != handle->file && other->commit.turn < handle->commit.turn &&
+		    !commit_is_late(&other->commit) && handle_is_committing(other))
 			return true;
 	}
 	return false;
@@ -136,16 +136,16 @@ static void start_next(struct file *file)
 
 	if (file->committing || !first)
 		return;
-	handle = list_item(first, struct handle, queued);
+	handle = list_item(first, struct handle, commit.queued);
 	list_remove(&file->blocked_link);
 	if (follows_released(handle)) {
 		list_append(&file->fs->files->blocked, &file->blocked_link);
 		return;
 	}
-	list_remove(&handle->queued);
+	commit_enter(&handle->commit, COMMIT_DECIDING);
 	file->committing = handle;
 	/* Another commit has made the file meanwhile, or only attributes are due. */
-	if (!handle->creates && content_is_clean(&handle->content)) {
+	if (handle->origin != HANDLE_CREATES && content_is_clean(&handle->content)) {
 		commit_succeed(handle, 0);
 		return;
 	}
@@ -170,9 +170,8 @@ static void enqueue(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	ASSERT(!handle_is_committing(handle));
 	take_turn(handle);
-	if (file->committing && file->committing->late)
+	if (file->committing && commit_is_late(&file->committing->commit))
 		time_out_queue(file);
 	else
 		start_next(file);
@@ -180,9 +179,9 @@ static void enqueue(struct handle *handle)
 
 void handle_commit(struct handle *handle, file_then_fn then, void *data)
 {
-	bool frozen = handle->file->committing == handle;
+	bool frozen = commit_is_under_way(&handle->commit);
 
-	if (frozen && handle->late) {
+	if (commit_is_late(&handle->commit)) {
 		if (then)
 			then(data, EIO);
 		return;
@@ -193,22 +192,22 @@ void handle_commit(struct handle *handle, file_then_fn then, void *data)
 		return;
 	}
 	if (frozen && !draft_is_empty(&handle->content.draft)) {
-		add_waiter(&handle->waiting_next, then, data);
+		add_waiter(&handle->commit.waiting_next, then, data);
 		return;
 	}
-	add_waiter(&handle->waiting, then, data);
+	add_waiter(&handle->commit.waiting, then, data);
 	if (!handle_is_committing(handle))
 		enqueue(handle);
 }
 
 void handle_await(struct handle *handle, file_then_fn then, void *data)
 {
-	if (handle->file->committing != handle)
+	if (!commit_is_under_way(&handle->commit))
 		then(data, 0);
-	else if (handle->late)
+	else if (commit_is_late(&handle->commit))
 		then(data, EIO);
 	else
-		add_waiter(&handle->waiting, then, data);
+		add_waiter(&handle->commit.waiting, then, data);
 }
 
 /* ---- the end of a commit ---- */
@@ -218,24 +217,20 @@ void commit_finish(struct handle *handle, int error)
 	struct file *file = handle->file;
 	struct list done;
 
-	ASSERT(file->committing == handle && !handle->sent_path);
+	ASSERT(file->committing == handle);
 	list_init(&done);
-	list_splice(&done, &handle->waiting);
+	list_splice(&done, &handle->commit.waiting);
 	if (error)
-		list_splice(&done, &handle->waiting_next);
-	buf_release(&handle->sent);
-	handle->late = false;
-	handle->unlocked = false;
-	handle->losses = 0;
-	handle->fsync_told = false;
+		list_splice(&done, &handle->commit.waiting_next);
+	commit_enter(&handle->commit, COMMIT_IDLE);
 	file->committing = NULL;
 	file_hold(file);
 	handle_hold(handle);
 	handle_changed(handle);
 	/* A handle that was released while its commit was late still has a draft. */
-	if (!list_is_empty(&handle->waiting_next) ||
+	if (!list_is_empty(&handle->commit.waiting_next) ||
 	    (handle->released && handle_is_uncommitted(handle))) {
-		list_splice(&handle->waiting, &handle->waiting_next);
+		list_splice(&handle->commit.waiting, &handle->commit.waiting_next);
 		take_turn(handle);
 	}
 	start_next(file);
@@ -255,11 +250,11 @@ static void keep_unlinked(struct handle *handle)
 
 	if (!content->committing)
 		content_commit_begin(content);
-	if (content_commit_value(content, file->remains, &handle->sent) != 0) {
+	if (content_commit_value(content, file->remains, &handle->commit.value) != 0) {
 		content_discard(content); /* two have appended too much */
 		return;
 	}
-	value = value_new(buf_bytes(&handle->sent), &stat);
+	value = value_new(buf_bytes(&handle->commit.value), &stat);
 	content_commit_done(content, value);
 	file_leave(file, value);
 	value_drop(value);
@@ -289,7 +284,7 @@ static int lose(struct handle *handle, int error)
 	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
 		 error == EIO ? "may be" : "is", strerror(error));
 	content_commit_failed(&handle->content, error);
-	if (!handle->fsync_told)
+	if (!handle->commit.is_reported)
 		keep_error(handle, error);
 	return error;
 }
@@ -315,15 +310,18 @@ static void on_due_stored(void *data, int error)
 
 void commit_succeed(struct handle *handle, zxid_t mzxid)
 {
-	handle->is_new = false;
+	if (handle->origin == HANDLE_CREATED)
+		handle->origin = HANDLE_OPENED;
 	if (handle->file->unlinked)
 		due_drop(handle);
-	if (!handle->has_due)
+	if (!handle->duty.has_due) {
 		commit_finish(handle, 0);
-	else if (handle->lost || handle->file->gone)
+	} else if (handle->lost || handle->file->gone) {
 		commit_fail(handle, handle->lost ? EIO : ESTALE);
-	else
+	} else {
+		commit_enter(&handle->commit, COMMIT_STORING);
 		due_store(handle, mzxid, on_due_stored, handle);
+	}
 }
 
 /*
@@ -334,11 +332,11 @@ static void time_out_queue(struct file *file)
 {
 	file_hold(file);
 	for (struct list *at; file->committing && (at = list_first(&file->queue));) {
-		struct handle *handle = list_item(at, struct handle, queued);
+		struct handle *handle = list_item(at, struct handle, commit.queued);
 
-		list_remove(at);
+		commit_enter(&handle->commit, COMMIT_IDLE);
 		handle_hold(handle);
-		wake(&handle->waiting, lose(handle, ETIMEDOUT));
+		wake(&handle->commit.waiting, lose(handle, ETIMEDOUT));
 		handle_drop(handle);
 	}
 	file_drop(file);
@@ -350,16 +348,17 @@ void commit_fail_or_retry(struct handle *handle, int error)
 		commit_fail(handle, error == ESHUTDOWN ? EIO : error);
 		return;
 	}
-	handle->retry = true;
+	commit_enter(&handle->commit, COMMIT_PAUSED);
 	idle_at(handle, loop_now_ms(handle->file->fs->loop) + FILE_RETRY_MS);
 }
 
 void commit_take_late(struct handle *handle)
 {
 	handle_hold(handle);
-	handle->late = true;
-	wake(&handle->waiting, EIO);      /* the change may have been made */
-	wake(&handle->waiting_next, EIO); /* their bytes follow if it was */
+	if (!commit_is_late(&handle->commit))
+		handle->commit.delay = COMMIT_LATE;
+	wake(&handle->commit.waiting, EIO);      /* the change may have been made */
+	wake(&handle->commit.waiting_next, EIO); /* their bytes follow if it was */
 	time_out_queue(handle->file);
 	start_blocked(handle->file->fs->files);
 	handle_drop(handle);
@@ -370,7 +369,8 @@ void handle_release(struct handle *handle)
 	handle->released = true;
 	handle_hold(handle);
 	/* A write of a new file was refused (EFBIG): there never was a value. */
-	if (handle->creates && handle->content.broken && content_is_clean(&handle->content))
+	if (handle->origin == HANDLE_CREATES && handle->content.broken &&
+	    content_is_clean(&handle->content))
 		file_stillborn(handle->file);
 	handle_commit(handle, NULL, NULL);
 	if (handle_is_committing(handle) && !list_is_linked(&handle->released_link))

@@ -14,16 +14,20 @@
 #include "fs/file/fence.h"
 #include "fs/file/tether.h"
 #include "src/base/log.h"
-#include "src/base/mem.h"
 #include "src/zk/code.h"
 
 /* ---- sending ---- */
 
 static void on_reply(const struct zk_reply *reply, void *data);
 
+static bool is_create(const struct handle *handle)
+{
+	return handle->commit.write == COMMIT_BY_CREATE;
+}
+
 static enum zk_event_type own_change(const struct handle *handle)
 {
-	return handle->sent_create ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
+	return is_create(handle) ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DATA_CHANGED;
 }
 
 /* False: it was not sent, and the handle may be freed. */
@@ -37,16 +41,15 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	/* In another session it would be another client's write. */
 	request->session_bound = true;
 	/* After a lost connection the path may name another znode, with the same version. */
-	request->connection_bound = !handle->sent_create;
-	request->losses = handle->losses;
-	handle->sent_path = mem_strdup(file->node->path);
-	change_own_begin(fs, own_change(handle), bytes_of_text(handle->sent_path));
+	request->connection_bound = !is_create(handle);
+	request->losses = handle->commit.losses;
+	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
+	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
 	error = client_submit(fs->client, request, on_reply, handle, &id);
 	if (!error)
 		return true;
-	change_own_end(fs, own_change(handle), bytes_of_text(handle->sent_path), false);
-	free(handle->sent_path);
-	handle->sent_path = NULL;
+	change_own_end(fs, own_change(handle), bytes_of_text(handle->commit.path), false);
+	free(commit_end_request(&handle->commit));
 	commit_fail_or_retry(handle, -error);
 	return false;
 }
@@ -68,17 +71,17 @@ static void send_create(struct handle *handle)
 	struct file *file = handle->file;
 	struct bytes path = bytes_of_text(file->node->path);
 	struct zk_request request;
-	int error = content_commit_value(&handle->content, NULL, &handle->sent);
+	int error = content_commit_value(&handle->content, NULL, &handle->commit.value);
 
 	if (error) {
 		commit_fail(handle, -error);
 		return;
 	}
 	if (file->node->due.has || file->node->loses_setuid)
-		add_due_to_birth(file, handle->sent.size);
-	zk_request_create(&request, path, buf_bytes(&handle->sent), &file->birth.acls,
+		add_due_to_birth(file, handle->commit.value.size);
+	zk_request_create(&request, path, buf_bytes(&handle->commit.value), &file->birth.acls,
 			  file->create_flags, 0);
-	handle->sent_create = true;
+	handle->commit.write = COMMIT_BY_CREATE;
 	if (handle->is_tethered && !handle->tether)
 		handle->tether = tether_new(file->fs, file->node->path);
 	if (submit(handle, &request))
@@ -90,10 +93,9 @@ static void send_create(struct handle *handle)
 static bool end_read(struct handle *handle)
 {
 	const struct file *file = handle->file;
-	bool moved = strcmp(handle->sent_path, file->node->path) != 0;
+	bool moved = strcmp(handle->commit.path, file->node->path) != 0;
 
-	free(handle->sent_path);
-	handle->sent_path = NULL;
+	free(commit_end_request(&handle->commit));
 	return !file->unlinked && !file->gone && !handle->lost && !moved;
 }
 
@@ -113,7 +115,7 @@ static void begin_create(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	handle->sent_path = mem_strdup(file->node->path);
+	commit_begin_request(&handle->commit, COMMIT_READING, file->node->path);
 	birth_refresh(&file->birth, file->fs, bytes_of_text(file->node->path), on_birth_refreshed,
 		      handle);
 }
@@ -135,7 +137,7 @@ static zxid_t czxid_to_write(const struct handle *handle, const struct value *ne
 static void send_set(struct handle *handle, const struct value *newest, int32_t version)
 {
 	struct zk_request request;
-	int error = content_commit_value(&handle->content, newest, &handle->sent);
+	int error = content_commit_value(&handle->content, newest, &handle->commit.value);
 
 	if (error) {
 		commit_fail(handle, -error);
@@ -146,10 +148,10 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 	if (!handle->fence)
 		zk_request_expect(&request, bytes_of_text(handle->file->node->path),
 				  czxid_to_write(handle, newest));
-	handle->sent_create = false;
-	handle->sent_version = version;
-	if (submit(handle, &request) && handle->is_new && version == 0 && !handle->fence)
-		due_store_ahead(handle, handle->sent.size, 1);
+	handle->commit.version = version;
+	if (submit(handle, &request) && handle->origin == HANDLE_CREATED && version == 0 &&
+	    !handle->fence)
+		due_store_ahead(handle, handle->commit.value.size, 1);
 }
 
 /* ---- the newest version ---- */
@@ -232,7 +234,7 @@ static int check_rival(const struct handle *handle, const struct znode *rival)
 		return EISDIR;
 	if (node_shows_link(file->fs, rival))
 		return EEXIST;
-	if (handle->has_due && !credentials_own(file->maker, &rival->attrs))
+	if (handle->duty.has_due && !credentials_own(file->maker, &rival->attrs))
 		return EPERM;
 	if (rival_exposes(handle, rival))
 		return EACCES;
@@ -285,7 +287,7 @@ static void get_newest(struct handle *handle)
 	/* A file that may only be written to can be replaced as a whole. */
 	if (!file->unborn && handle->content.rule == COMMIT_WHOLE)
 		want = ZNODE_STAT;
-	handle->sent_path = mem_strdup(file->node->path);
+	commit_begin_request(&handle->commit, COMMIT_READING, file->node->path);
 	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
 }
 
@@ -316,10 +318,10 @@ static bool stat_of_reply(const struct handle *handle, const struct zk_reply *re
 			  struct zk_stat *ret_stat)
 {
 	/* An ephemeral may be resolved by its owner after another client has set it. */
-	int32_t version = handle->sent_create ? 0 : handle->sent_version + 1;
+	int32_t version = is_create(handle) ? 0 : handle->commit.version + 1;
 	struct zk_create2_response created;
-	bool has_stat = handle->sent_create ? reply_created(reply, &created)
-					    : reply_stat(reply, &created.stat);
+	bool has_stat = is_create(handle) ? reply_created(reply, &created)
+					  : reply_stat(reply, &created.stat);
 
 	if (!has_stat || (reply->outcome == ZK_OUTCOME_RESOLVED && created.stat.version != version))
 		return false;
@@ -334,12 +336,12 @@ static struct value *value_to_compare(const struct handle *handle, const struct 
 		.czxid = handle->file->node->czxid,
 		.mzxid = reply->zxid,
 		.mtime = handle->written_ms,
-		.version = handle->sent_version + 1,
+		.version = handle->commit.version + 1,
 	};
 
-	if (handle->content.rule != COMMIT_COMPARE || handle->sent_create)
+	if (handle->content.rule != COMMIT_COMPARE || is_create(handle))
 		return NULL;
-	return value_new(buf_bytes(&handle->sent), &stat);
+	return value_new(buf_bytes(&handle->commit.value), &stat);
 }
 
 /* Delete a file that was unlinked while its create was under way. */
@@ -362,16 +364,16 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	struct fs *fs = file->fs;
 	struct zk_create2_response created = {.path = bytes_of_text(path)};
 	/* A sequential file has its name only now; the kernel has it in the mode directory. */
-	bool is_named = handle->sent_create && reply_created(reply, &created) && file->unborn &&
+	bool is_named = is_create(handle) && reply_created(reply, &created) && file->unborn &&
 			file->dir->kind == NODE_MODE;
 	struct bytes path_bytes = created.path;
 	struct value *value = NULL;
 	struct zk_stat stat;
 
 	if (stat_of_reply(handle, reply, &stat)) {
-		value = value_new(buf_bytes(&handle->sent), &stat);
-		if (handle->sent_create) {
-			znode_created(fs, path_bytes, buf_bytes(&handle->sent), &stat);
+		value = value_new(buf_bytes(&handle->commit.value), &stat);
+		if (is_create(handle)) {
+			znode_created(fs, path_bytes, buf_bytes(&handle->commit.value), &stat);
 			znode_acl_set(fs, path_bytes, &file->birth.acls, &stat);
 		} else {
 			znode_set(fs, path_bytes, value, &stat);
@@ -380,23 +382,23 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
 		value = value_to_compare(handle, reply);
 	}
-	if (handle->sent_create)
+	if (is_create(handle))
 		access_learn_created(fs, path_bytes, &file->birth.acls);
 	else
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
-	if (handle->sent_create)
+	if (is_create(handle))
 		tether_note_created(fs, path_bytes, created.stat.czxid);
 	if (is_named)
 		node_move(fs, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
 	/* An open file may have become a directory, whose .data shows this value. */
-	if ((!file->node->attached || handle->is_aliased) && !handle->sent_create)
+	if ((!file->node->attached || handle->name == HANDLE_ALIASED) && !is_create(handle))
 		change_raise_value(fs, path_bytes);
 	if (is_named)
 		inject_reveal(fs, file->dir, file->shown, file->node);
 	if (file->unborn)
 		file_born(file, value ? value->czxid : reply->zxid);
-	if (file->unlinked && handle->sent_create)
+	if (file->unlinked && is_create(handle))
 		delete_again(fs, path, file->node->czxid);
 	content_commit_done(&handle->content, value);
 	due_check_setuid(handle);
@@ -407,8 +409,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 static int outcome_errno(const struct handle *handle, const struct zk_reply *reply)
 {
 	/* The file of a handle was there, so it has been deleted. */
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE &&
-	    !handle->sent_create)
+	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE && !is_create(handle))
 		return ESTALE;
 	return reply_errno(reply);
 }
@@ -419,8 +420,9 @@ static int outcome_errno(const struct handle *handle, const struct zk_reply *rep
  */
 static bool is_overtaken(const struct handle *handle)
 {
-	return handle->late &&
-	       (handle->unlocked || (handle->released && handle->content.rule != COMMIT_APPEND));
+	if (handle->commit.delay == COMMIT_LATE)
+		return handle->released && handle->content.rule != COMMIT_APPEND;
+	return handle->commit.delay == COMMIT_LATE_UNLOCKED;
 }
 
 static void take_failure(struct handle *handle, const struct zk_reply *reply, const char *path)
@@ -429,29 +431,30 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	struct fs *fs = file->fs;
 	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
 	bool moved = strcmp(path, file->node->path) != 0;
-	bool may_lay_over = !handle->unlocked && (handle->content.rule == COMMIT_OVER ||
-						  handle->content.rule == COMMIT_APPEND);
+	bool may_lay_over =
+		handle->commit.delay != COMMIT_LATE_UNLOCKED &&
+		(handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND);
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
-	if (handle->tether && handle->sent_create && reply->outcome == ZK_OUTCOME_UNKNOWN) {
+	if (handle->tether && is_create(handle) && reply->outcome == ZK_OUTCOME_UNKNOWN) {
 		tether_cut_in_doubt(handle->tether);
 		handle->tether = NULL;
 	}
 	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
 		commit_fail(handle, ETIMEDOUT);
 	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
-		handle->losses = reply->losses;
-		handle->late = false;
+		handle->commit.losses = reply->losses;
+		handle->commit.delay = COMMIT_ON_TIME;
 		get_newest(handle);
 	} else if (moved &&
-		   (code == ZK_NONODE || (code == ZK_BADVERSION && handle->sent_version == -1))) {
+		   (code == ZK_NONODE || (code == ZK_BADVERSION && handle->commit.version == -1))) {
 		commit_proceed(handle); /* an own rename was faster */
-	} else if ((code == ZK_NODEEXISTS && handle->sent_create && !handle->is_tethered) ||
+	} else if ((code == ZK_NODEEXISTS && is_create(handle) && !handle->is_tethered) ||
 		   (code == ZK_BADVERSION && may_lay_over)) {
 		get_newest(handle); /* lay it over the version that was faster */
 	} else {
-		if (code == ZK_NONODE && !handle->sent_create)
+		if (code == ZK_NONODE && !is_create(handle))
 			file->gone = true;
 		commit_fail(handle, outcome_errno(handle, reply));
 	}
@@ -461,16 +464,16 @@ static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct handle *handle = data;
 	const struct zk_reply plain = fence_reply(handle, reply);
-	char *path = handle->sent_path;
+	char *path;
 
-	reply_log_unknown(reply, path);
+	reply_log_unknown(reply, handle->commit.path);
 	if (reply->outcome == ZK_OUTCOME_LATE) {
 		commit_take_late(handle);
 		return;
 	}
-	handle->sent_path = NULL;
+	path = commit_end_request(&handle->commit);
 	if (reply->outcome == ZK_OUTCOME_REPLIED)
-		handle->losses = 0; /* the request does not break connections */
+		handle->commit.losses = 0; /* the request does not break connections */
 	if (reply_errno(&plain) == 0)
 		take_success(handle, &plain, path);
 	else

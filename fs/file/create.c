@@ -55,7 +55,7 @@ static void create_unborn(struct opening *opening)
 	credentials_free(file->maker);
 	file->maker = opening->credentials;
 	opening->credentials = NULL;
-	opening->creates = true;
+	opening->origin = HANDLE_CREATES;
 	list_append(&file->dir->unborn, &file->unborn_link);
 	opening_answer(opening, opening->flags);
 }
@@ -88,7 +88,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 		tether_note_created(fs, path, stat->czxid);
 		if (opening->mode.ttl_ms && !opening->mode.sequential)
 			ttl_remember(fs, path, opening->mode.ttl_ms, stat->czxid);
-		opening->has_made = true;
+		opening->origin = HANDLE_CREATED;
 	}
 	opening->node =
 		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);

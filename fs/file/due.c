@@ -30,8 +30,8 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 	const struct node *node = handle->file->node;
 
 	if (handle->file->unborn)
-		return handle->creates;
-	if (handle->is_new && !handle->released && !restricts(node, change) &&
+		return handle->origin == HANDLE_CREATES;
+	if (handle->origin == HANDLE_CREATED && !handle->released && !restricts(node, change) &&
 	    (handle->viewer.thread == caller->thread ||
 	     opener_is_process_of(handle->opener, caller->thread)))
 		return true;
@@ -61,7 +61,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 		if (handle->lost || !can_wait_for(handle, caller, change))
 			continue;
 		add_due(node, change);
-		handle->has_due = true;
+		handle->duty.has_due = true;
 		return true;
 	}
 	return false;
@@ -75,7 +75,7 @@ static bool has_setuid(const struct attrs *attrs)
 static void lose_setuid(struct handle *handle)
 {
 	handle->file->node->loses_setuid = true;
-	handle->has_due = true;
+	handle->duty.has_due = true;
 	inval_inode(handle->file->fs, handle->file->node->nodeid);
 }
 
@@ -86,7 +86,7 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 
 	if (caller->user == 0 || !handle->file->fs->options->posix || node->kind != NODE_FILE)
 		return;
-	handle->clears_setuid = true;
+	handle->duty.clears_setuid = true;
 	attrs_merge(&attrs, &node->due);
 	if (has_setuid(&attrs))
 		lose_setuid(handle);
@@ -96,11 +96,11 @@ void due_check_setuid(struct handle *handle)
 {
 	const struct znode *znode = handle->file->node->znode;
 
-	if (handle->clears_setuid && znode && !handle->lost && !handle->file->gone &&
+	if (handle->duty.clears_setuid && znode && !handle->lost && !handle->file->gone &&
 	    (!znode->acl.is_known || has_setuid(&znode->attrs)))
 		lose_setuid(handle);
 	if (content_is_clean(&handle->content))
-		handle->clears_setuid = false;
+		handle->duty.clears_setuid = false;
 }
 
 void due_cancel(struct node *node, unsigned fields)
@@ -111,18 +111,18 @@ void due_cancel(struct node *node, unsigned fields)
 	node->loses_setuid = false;
 	if (node->file)
 		list_for_each (&node->file->handles, at)
-			list_item(at, struct handle, link)->clears_setuid = false;
+			list_item(at, struct handle, link)->duty.clears_setuid = false;
 }
 
 void due_drop(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	if (handle->has_due && !file->unlinked) {
+	if (handle->duty.has_due && !file->unlinked) {
 		due_cancel(file->node, ~0u);
 		inval_inode(file->fs, file->node->nodeid);
 	}
-	handle->has_due = false;
+	handle->duty.has_due = false;
 }
 
 static void on_stored(void *data, int error)
@@ -148,10 +148,10 @@ static void on_stored(void *data, int error)
 static void on_stored_ahead(void *data, int error)
 {
 	struct handle *handle = data;
-	struct storing *waiting = handle->after_ahead;
+	struct storing *waiting = handle->duty.after_ahead;
 
-	handle->stores_ahead = false;
-	handle->after_ahead = NULL;
+	handle->duty.stores_ahead = false;
+	handle->duty.after_ahead = NULL;
 	if (waiting)
 		due_store(handle, waiting->change.mzxid, waiting->then, waiting->data);
 	free(waiting);
@@ -164,10 +164,11 @@ void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 	struct attr_change change = {
 		.attrs = node->due, .clears_setuid = node->loses_setuid, .is_stamped = true};
 
-	if (!handle->has_due || handle->stores_ahead || !draft_is_empty(&handle->content.draft))
+	if (!handle->duty.has_due || handle->duty.stores_ahead ||
+	    !draft_is_empty(&handle->content.draft))
 		return;
 	attrs_stamp_next(&change.attrs, bytes_of_text(node->path), size, version);
-	handle->stores_ahead = true;
+	handle->duty.stores_ahead = true;
 	handle_hold(handle);
 	attr_store(handle->file->fs, node, &change, on_stored_ahead, handle);
 }
@@ -181,8 +182,8 @@ void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *dat
 	/* An mtime that was set after a later write belongs to the commit of that write. */
 	if (!content_is_clean(&handle->content))
 		storing.change.attrs.has &= ~(unsigned)ATTRS_MTIME;
-	if (handle->stores_ahead)
-		handle->after_ahead = mem_dup(&storing, sizeof(storing));
+	if (handle->duty.stores_ahead)
+		handle->duty.after_ahead = mem_dup(&storing, sizeof(storing));
 	else if (storing.change.attrs.has || storing.change.clears_setuid)
 		attr_store(file->fs, file->node, &storing.change, on_stored,
 			   mem_dup(&storing, sizeof(storing)));

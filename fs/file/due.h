@@ -12,7 +12,7 @@
  *  - the caller has just created the file with O_EXCL, and takes no permission away. tar, cp -p
  *    and rsync set time, owner and mode one by one, and this makes one setACL of them.
  *
- * A handle has the duty to store them (handle->has_due). That counts as uncommitted, so whatever
+ * A handle has the duty to store them (handle->duty). That counts as uncommitted, so whatever
  * settles the file stores them, too.
  */
 

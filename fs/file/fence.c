@@ -25,14 +25,14 @@ void fence_request(struct handle *handle, int32_t version, struct zk_request *re
 {
 	struct bytes path = bytes_of_text(handle->file->node->path);
 
-	handle->sent_fenced = handle->fence != NULL;
+	handle->commit.write = handle->fence ? COMMIT_BY_FENCED_SET : COMMIT_BY_SET;
 	if (!handle->fence) {
-		zk_request_set_data(ret_request, path, buf_bytes(&handle->sent), version);
+		zk_request_set_data(ret_request, path, buf_bytes(&handle->commit.value), version);
 		return;
 	}
 	zk_request_multi_begin(ret_request);
 	zk_request_multi_check(ret_request, bytes_of_text(handle->fence), -1);
-	zk_request_multi_set_data(ret_request, path, buf_bytes(&handle->sent), version);
+	zk_request_multi_set_data(ret_request, path, buf_bytes(&handle->commit.value), version);
 	zk_request_multi_end(ret_request);
 }
 
@@ -42,7 +42,7 @@ struct zk_reply fence_reply(const struct handle *handle, const struct zk_reply *
 	struct zk_multi_header header;
 	size_t failed_at = 0;
 
-	if (handle->sent_create || !handle->sent_fenced || reply->outcome != ZK_OUTCOME_REPLIED ||
+	if (handle->commit.write != COMMIT_BY_FENCED_SET || reply->outcome != ZK_OUTCOME_REPLIED ||
 	    reply->code != ZK_OK)
 		return plain;
 	plain.code = zk_multi_reply_error(reply->body, &failed_at);

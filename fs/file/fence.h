@@ -15,7 +15,7 @@
 /* Later commits depend on this znode; NULL: on none. path must stay valid until the next call. */
 void fence_set(struct handle *handle, const char *path);
 
-/* The request that sets the file's data to handle->sent. */
+/* The request that sets the file's data to handle->commit.value. */
 void fence_request(struct handle *handle, int32_t version, struct zk_request *ret_request);
 
 /*

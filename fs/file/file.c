@@ -402,7 +402,7 @@ static void on_revealed(void *data)
 {
 	struct operation *operation = data;
 
-	operation->handle->hidden = false;
+	operation->handle->name = HANDLE_NAMED;
 	if (operation->handle->content.written)
 		commit_then(operation, run_flush);
 	else
@@ -423,8 +423,9 @@ static bool flush_commits(const struct request *request, const struct handle *ha
 			  uint64_t owner)
 {
 	pid_t closer = request->caller.thread;
-	bool needs_name = handle->hidden && handle->creates && !handle->is_tethered;
-	bool has_bytes = handle->content.written || handle->has_due ||
+	bool needs_name = handle->name == HANDLE_HIDDEN && handle->origin == HANDLE_CREATES &&
+			  !handle->is_tethered;
+	bool has_bytes = handle->content.written || handle->duty.has_due ||
 			 handle_is_committing(handle) || needs_name;
 	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
 
@@ -442,9 +443,10 @@ void file_flush(struct request *request, struct fuse_file_info *fi)
 	struct handle *handle = handle_of(fi);
 
 	note_owner(handle, fi);
-	if (handle->hidden && !handle->creates) {
+	if (handle->name == HANDLE_HIDDEN && handle->origin != HANDLE_CREATES) {
 		run_named(operation_new(request, handle), 0);
-	} else if (handle->hidden && flush_commits(request, handle, fi->lock_owner)) {
+	} else if (handle->name == HANDLE_HIDDEN &&
+		   flush_commits(request, handle, fi->lock_owner)) {
 		commit_then(operation_new(request, handle), run_named);
 	} else if (flush_commits(request, handle, fi->lock_owner)) {
 		commit_then(operation_new(request, handle), run_flush);
@@ -474,8 +476,8 @@ static void run_fsync(void *data, int error)
 	struct zk_request request;
 
 	operation->handle->error = 0;
-	if (error && file->committing && file->committing->late)
-		file->committing->fsync_told = true;
+	if (error && file->committing && commit_is_late(&file->committing->commit))
+		file->committing->commit.is_reported = true;
 	if (!error)
 		error = sticky;
 	if (error || file->unlinked || operation->commits) {

@@ -141,8 +141,12 @@ void file_move(struct node *node, struct node *successor)
 
 void file_leave_dir(struct file *file)
 {
-	list_for_each (&file->handles, at)
-		list_item(at, struct handle, link)->creates = false;
+	list_for_each (&file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+
+		if (handle->origin == HANDLE_CREATES)
+			handle->origin = HANDLE_OPENED;
+	}
 	list_remove(&file->unborn_link);
 	free(file->shown);
 	file->shown = NULL;
@@ -333,11 +337,8 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	handle->read_ms = loop_now_ms(file->fs->loop);
 	content_init(&handle->content, open_flags, handle->writable ? size_max(file) : 0);
 	heap_entry_init(&handle->idle);
-	list_init(&handle->queued);
 	list_init(&handle->released_link);
-	list_init(&handle->waiting);
-	list_init(&handle->waiting_next);
-	buf_init(&handle->sent, SIZE_MAX);
+	commit_init(&handle->commit);
 	list_prepend(&file->handles, &handle->link);
 	return handle;
 }
@@ -356,7 +357,6 @@ static void handle_free(struct handle *handle)
 		file->committing = NULL; /* only at the end of the mount */
 	heap_remove(&files->idle, &handle->idle);
 	files->dirty_size -= handle->accounted;
-	list_remove(&handle->queued);
 	list_remove(&handle->released_link);
 	list_remove(&handle->link);
 	if (handle->runs) {
@@ -364,9 +364,8 @@ static void handle_free(struct handle *handle)
 		node_drop(file->fs, handle->runs);
 	}
 	content_release(&handle->content);
-	buf_release(&handle->sent);
-	free(handle->sent_path);
-	free(handle->after_ahead);
+	commit_release(&handle->commit);
+	free(handle->duty.after_ahead);
 	free(handle);
 }
 
@@ -384,12 +383,13 @@ bool handle_is_alone(const struct handle *handle)
 bool handle_is_uncommitted(const struct handle *handle)
 {
 	/* The handle that creates a file may be read-only: open(2) allows that. */
-	return handle->creates || handle->has_due || !content_is_clean(&handle->content);
+	return handle->origin == HANDLE_CREATES || handle->duty.has_due ||
+	       !content_is_clean(&handle->content);
 }
 
 bool handle_is_committing(const struct handle *handle)
 {
-	return list_is_linked(&handle->queued) || handle->file->committing == handle;
+	return handle->commit.state != COMMIT_IDLE;
 }
 
 static void free_unneeded_handle(struct handle *handle)

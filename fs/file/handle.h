@@ -9,6 +9,7 @@
 #include "fs/core/birth.h"
 #include "fs/core/credentials.h"
 #include "fs/core/fs.h"
+#include "fs/file/commit_state.h"
 #include "fs/file/content.h"
 #include "fs/file/file.h"
 #include "fs/file/holder.h"
@@ -92,55 +93,66 @@ struct file {
 	msec_t made_ms;                   /* the wall clock */
 };
 
+/* What the open(2) of a handle has to do with the creation of its file. */
+enum handle_origin {
+	HANDLE_OPENED,  /* nothing, or nothing any more */
+	HANDLE_CREATES, /* the file is unborn, and the commit of this handle creates it */
+	HANDLE_CREATED, /* open(2) has created the znode, and nothing is committed yet */
+};
+
+/* The name under which the kernel has the file of a handle. */
+enum handle_name {
+	HANDLE_NAMED,   /* its real one */
+	HANDLE_HIDDEN,  /* it was created in a mode directory, and is not revealed yet */
+	HANDLE_ALIASED, /* it may be open in a mode directory, where no watcher sees its writes */
+};
+
+/* What a handle has to do about the due attributes of its file: see fs/file/due.h. */
+struct handle_duty {
+	bool has_due;       /* its commit stores them */
+	bool clears_setuid; /* a user other than root has written since the last commit or chmod */
+	bool stores_ahead;  /* due_store_ahead is under way */
+	struct storing *after_ahead; /* the due_store that waits for that, or NULL */
+};
+
 struct handle {
 	struct list link; /* in file->handles */
 	struct file *file;
-	struct content content;
 	unsigned use_count;
+	bool released;             /* by the kernel */
+	struct list released_link; /* in files->released */
+
+	/* Who has opened it, and how: */
+	bool writable;
+	enum handle_origin origin;
+	enum handle_name name;
 	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
 	struct held_file held;
 	uint64_t first_owner;  /* the lock owner of its first WRITE or FLUSH; 0: none yet */
 	struct node *runs;     /* held: the inode that execve(2) has opened by it; or NULL */
-	struct tether *tether; /* from its create on, if is_tethered: fs/file/tether.h */
 	bool is_tethered;      /* the znode that it creates ends with it */
-	bool is_aliased; /* it may be open in a mode directory, where no watcher sees its writes */
+	struct tether *tether; /* from its create on, if is_tethered: fs/file/tether.h */
+
+	/* What it reads and writes: */
+	struct content content;
+	size_t accounted;     /* its part of files->dirty_size */
+	zxid_t moved_mzxid;   /* of the copy of its base that an own rename has made; or 0 */
 	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
-	bool writable;
-	bool creates;      /* the file is unborn, and the commit of this handle makes it */
-	bool is_new;       /* its open(2) has made the znode, and it has committed nothing yet */
-	bool stores_ahead; /* due_store_ahead is under way */
-	struct storing *after_ahead; /* the due_store that waits for it, or NULL */
-	bool has_due;                /* its commit stores the due attributes: fs/file/due.h */
-	bool clears_setuid;  /* a user other than root has written since the last commit or chmod */
-	msec_t written_ms;   /* the wall clock at the last write, or at open */
-	msec_t read_ms;      /* loop time of open(2), or of the last read */
-	msec_t dirty_ms;     /* loop time of the first write that no commit has taken; 0: none */
-	bool lost;           /* its session has expired, or it has lost a lock */
-	unsigned lock_count; /* of the locks that are held through it */
-	const char *fence;   /* the znode of one of them, or NULL: fs/file/fence.h */
-	bool released;       /* by the kernel */
-	bool hidden;         /* made in a mode directory, and not revealed yet */
-	int error;           /* of a failed commit, until a FLUSH reports it */
-	size_t accounted;    /* its part of files->dirty_size */
-	zxid_t moved_mzxid;  /* of the copy of its base that an own rename has made; or 0 */
-	struct heap_entry idle;
-	/* The commit: fs/file/commit.h. */
-	struct list queued; /* in file->queue */
-	uint64_t turn;      /* files->queued_count when it was queued */
-	struct list released_link;
-	struct list waiting;      /* for the commit that is queued or under way */
-	struct list waiting_next; /* for the commit after that */
-	struct buf sent;
-	int32_t sent_version;
-	unsigned losses; /* of connections that carried the commit under way */
-	char *sent_path; /* while something is in flight */
-	bool sent_create;
-	bool sent_fenced;
-	bool unlocked;   /* a lock of this mount has ended while the commit under way was late */
-	bool fsync_told; /* that it is late: the same failure isn't reported again */
-	bool late;  /* no server for the timeout: nobody waits for the commit under way any more */
-	bool retry; /* the commit under way waits for room in the client's queue */
+	msec_t written_ms;    /* the wall clock at the last write, or at open */
+	msec_t read_ms;       /* loop time of open(2), or of the last read */
+	msec_t dirty_ms;      /* loop time of the first write that no commit has taken; 0: none */
+
+	/* Its locks: */
+	unsigned lock_count;
+	const char *fence; /* the znode of one of them, or NULL: fs/file/fence.h */
+	bool lost;         /* it has lost one, or its session has expired */
+
+	/* Its commit: */
+	struct commit commit;
+	struct handle_duty duty;
+	struct heap_entry idle; /* in files->idle */
+	int error;              /* of a failed commit, until a FLUSH reports it */
 };
 
 /* ---- files ---- */

@@ -2,6 +2,7 @@ fs_libfs_a_SOURCES += \
 	%D%/access.c %D%/access.h \
 	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
 	%D%/commit_send.c \
+	%D%/commit_state.c %D%/commit_state.h \
 	%D%/content.c %D%/content.h \
 	%D%/create.c \
 	%D%/draft.c %D%/draft.h \

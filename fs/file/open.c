@@ -125,7 +125,7 @@ static void untake(struct handle *handle)
 
 	file_hold(file);
 	content_discard(&handle->content);
-	if (handle->creates)
+	if (handle->origin == HANDLE_CREATES)
 		file_stillborn(file);
 	handle_release(handle);
 	file_drop(file);
@@ -138,16 +138,15 @@ void opening_answer(struct opening *opening, int flags)
 	bool taken;
 
 	handle->viewer = opening->request->caller;
-	handle->creates = opening->creates;
+	handle->origin = opening->origin;
 	handle->is_tethered = opening->mode.tethered;
-	handle->is_new = opening->has_made;
 	handle->runs = opening->runs;
 	opening->runs = NULL;
 	handle->held = (struct held_file){
 		.ino = opening->ino ? opening->ino : opening->node->ino,
 		.flags = flags,
 	};
-	if (opening_is_writing(opening) || opening->creates)
+	if (opening_is_writing(opening) || opening->origin == HANDLE_CREATES)
 		handle->held.last_pid = holder_last_pid(&opening->fs->files->holders);
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
@@ -160,19 +159,21 @@ void opening_answer(struct opening *opening, int flags)
 		inval_inode(opening->fs, opening->node->nodeid);
 	}
 	opening->node->cached_until_ms = 0; /* a read or a write outdates the kernel's times */
-	handle->is_aliased = opening->is_confirmed;
-	handle->hidden = opening->dir && opening->dir->kind == NODE_MODE && !handle->is_aliased;
+	if (opening->is_confirmed)
+		handle->name = HANDLE_ALIASED;
+	else if (opening->dir && opening->dir->kind == NODE_MODE)
+		handle->name = HANDLE_HIDDEN;
 	opening->fi.fh = (uintptr_t)handle;
 	opening->fi.direct_io = 1;
 	if (opening->dir)
 		taken = request_reply_create(opening->request, opening->node, &opening->fi);
 	else
 		taken = request_reply_open(opening->request, &opening->fi);
-	if (taken && (flags & O_TRUNC) && !opening->creates)
+	if (taken && (flags & O_TRUNC) && opening->origin != HANDLE_CREATES)
 		due_clear_setuid(handle, &handle->viewer);
 	if (!taken)
 		untake(handle);
-	else if (handle->hidden && !opening->creates)
+	else if (handle->name == HANDLE_HIDDEN && opening->origin != HANDLE_CREATES)
 		inject_reveal(opening->fs, opening->dir, opening->shown, opening->node);
 	opening_free(opening);
 }

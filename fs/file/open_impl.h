@@ -25,8 +25,7 @@ struct opening {
 	struct birth birth;
 	bool is_data;
 	bool is_mknod;
-	bool has_made;            /* the znode, now */
-	bool creates;             /* by the first commit */
+	enum handle_origin origin;
 	int tries;                /* to open what has replaced the file */
 	struct fuse_file_info fi; /* a copy, as the answer comes after the handler has returned */
 };

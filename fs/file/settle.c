@@ -242,8 +242,8 @@ void file_unlocked(struct fs *fs)
 	list_for_each (&fs->files->all, at) {
 		struct handle *handle = list_item(at, struct file, link)->committing;
 
-		if (handle && handle->late)
-			handle->unlocked = true;
+		if (handle && commit_is_late(&handle->commit))
+			handle->commit.delay = COMMIT_LATE_UNLOCKED;
 	}
 }
 

@@ -101,7 +101,7 @@ bool view_differs(const struct node *node, const struct zk_stat *stat)
 		const struct handle *handle = list_item(at, struct handle, link);
 
 		/* fsync can't wait for the reveal, which raises no event for a cached name. */
-		if (handle->is_tethered && handle->hidden)
+		if (handle->is_tethered && handle->name == HANDLE_HIDDEN)
 			return true;
 		if (is_draft(handle) || reads_old_version(handle, stat) ||
 		    handle->content.is_outdated)

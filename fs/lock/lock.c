@@ -253,7 +253,7 @@ static void on_committed(void *data, int error)
 	file_hold(file);
 	file_unlocked(file->fs);
 	/* Writes that wait for a late commit would be sent after the release, without a fence. */
-	if (handle->late && !draft_is_empty(&handle->content.draft))
+	if (commit_is_late(&handle->commit) && !draft_is_empty(&handle->content.draft))
 		lose_handle(handle, "no server answered before its release");
 	end(releasing->lock);
 	if (!request) {

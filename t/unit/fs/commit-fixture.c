@@ -299,7 +299,7 @@ struct handle *created(int flags)
 
 	world.node.czxid = 0;
 	file->unborn = true;
-	handle->creates = true;
+	handle->origin = HANDLE_CREATES;
 	file->dir = &world.dir;
 	node_hold(&world.dir);
 	file->shown = mem_strdup("f");
