@@ -681,6 +681,7 @@ static void init_fs(struct mount *mount)
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
 	fs->files = files_new(fs);
+	predecessors_init(&fs->predecessors);
 	fs->contenders = contenders_new(fs, lock_end_lost);
 	fs->wait_max_ms = mountpoint_request_max_ms();
 	fs->change = change_new(fs);
@@ -745,6 +746,7 @@ static void release(struct mount *mount)
 	lock_free_all(fs);
 	contenders_free(fs->contenders);
 	files_free(fs->files);
+	predecessors_release(&fs->predecessors);
 	dir_free_all(fs);
 	virtual_free(fs->virtual);
 	if (fs->fuse)

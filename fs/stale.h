@@ -60,7 +60,7 @@ void stale_free(struct stale *stale);
 void stale_session_changed(struct stale *stale, enum zk_client_state state);
 /* Report the zxid of each watch event. */
 void stale_note_event(struct stale *stale, zxid_t zxid);
-/* Report on_recall of fs->client. */
+/* A write is about to get the reply that it had lost, so the standby must end (rule 4). */
 void stale_note_recall(struct stale *stale);
 
 /* Append the lines of .zkfs/status. */

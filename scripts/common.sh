@@ -29,9 +29,9 @@ DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 # For scripts/lint.
 # shellcheck disable=SC2034 # scripts/test reads it
 LINT_PACKAGES="clang clang-format clang-tidy flake8 shellcheck mandoc"
-# For the tests of the package and of ClickHouse in scripts/test --all.
+# For the tests of the package, ClickHouse and emacs in scripts/test --all.
 # shellcheck disable=SC2034 # scripts/test reads it
-ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server"
+ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox"
 # For libFuzzer in scripts/test --explore; llvm puts function names into its reports.
 # shellcheck disable=SC2034 # scripts/test reads it
 FUZZ_PACKAGES="clang libclang-rt-dev llvm"

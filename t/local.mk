@@ -103,6 +103,7 @@ SH_TESTS = \
 	%D%/t3140-attributes.sh \
 	%D%/t3141-sync.sh \
 	%D%/t3150-tools.sh \
+	%D%/t3152-edits.sh \
 	%D%/t3160-recipes.sh \
 	%D%/t3161-etc-recipes.sh \
 	%D%/t3162-released-recipes.sh \

@@ -114,6 +114,14 @@ test_expect_success NAMESPACES 'with hidden callers a redirection is one version
 	test_equal 1 "$(grep -c 'callers are hidden' sidecar.log)"
 EOT
 
+test_expect_success NAMESPACES,XATTR 'with hidden callers a new file takes over an ACL, but no lifetime' - <<\EOT
+	echo old >sidecar/.ephemeral/replaced &&
+	setfattr -n user.zk.acl -v ip:127.0.0.1:rw sidecar/replaced &&
+	install /etc/passwd sidecar/replaced &&
+	test_equal ip:127.0.0.1:rw "$(getfattr --only-values -n user.zk.acl sidecar/replaced)" &&
+	test_equal 0 "$(zk stat /replaced ephemeralOwner)"
+EOT
+
 test_expect_success NAMESPACES 'with hidden callers the close of the writer still reports a failed commit' - <<\EOT
 	zk run <<-\EOF
 	import os, subprocess

@@ -134,6 +134,8 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 			  "%s was replaced while its attributes were set, and now has the mode, "
 			  "owner and ACL of the old file",
 			  store->path);
+	if (node->creator.aversion + 1LL == stat.aversion)
+		node->creator.aversion = stat.aversion;
 	znode_acl_set(store->fs, path_of(store), &store->acls, &stat);
 	/* The stamp was made for a version that another client had replaced already. */
 	store->must_retry =

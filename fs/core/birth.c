@@ -20,7 +20,7 @@ bool birth_inherits(const struct fs_options *options)
 
 void birth_init(struct birth *birth, const struct fs_options *options)
 {
-	*birth = (struct birth){0};
+	*birth = (struct birth){.is_ephemeral = options->ephemeral};
 	buf_init(&birth->memory, SIZE_MAX); /* a reply or the command line bounds it */
 	/* The options were checked when they were read. */
 	ASSERT(zk_acls_parse(options->acl, &birth->memory, &birth->acls) == 0);
@@ -51,51 +51,92 @@ void birth_set_attrs(struct birth *birth, const struct attrs *attrs)
 	birth->memory = memory;
 }
 
-/* Whether the mount has logged in as the user of a masked digest, "user:x". */
+void birth_note_creator(const struct birth *birth, struct node *node, const struct viewer *caller)
+{
+	if (birth->is_default)
+		node->creator = (struct creator){.caller = *caller, .czxid = node->czxid};
+}
+
+/* Return whether the mount has logged in as the user of a digest, which may be masked. */
 static bool is_own_user(const struct fs_options *options, struct bytes id)
 {
 	static const char scheme[] = "digest:";
 	size_t size = sizeof(scheme) - 1;
 
 	for (size_t i = 0; i < options->auth_count; i++) {
-		if (strncmp(options->auths[i], scheme, size) == 0 &&
-		    strncmp(options->auths[i] + size, id.data, bytes_size(id) - 1) == 0)
+		const char *user = options->auths[i];
+
+		if (strncmp(user, scheme, size) != 0)
+			continue;
+		user += size;
+		if (bytes_begins_with(id, bytes_of(user, strcspn(user, ":") + 1)))
 			return true;
 	}
 	return false;
 }
 
-static bool can_inherit(const struct fs_options *options, const struct zk_acls *of_dir)
+/* Only the server knows all identities of the session, so the result is true in doubt. */
+static bool may_write(const struct fs_options *options, const struct zk_acls *acls)
 {
 	struct zk_acl acl;
 
-	for (size_t at = 0; zk_acls_next(of_dir, &at, &acl);) {
-		if (protect_entry_is_masked(&acl) && !is_own_user(options, acl.id))
-			return false;
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if ((acl.perms & ZK_PERM_WRITE) &&
+		    (!bytes_equal_text(acl.scheme, "digest") || is_own_user(options, acl.id)))
+			return true;
 	}
-	return of_dir->count > 0; /* the list is empty if the server has refused it */
+	return false;
+}
+
+void birth_set_acls(struct birth *birth, const struct fs_options *options,
+		    const struct zk_acls *acls)
+{
+	struct buf memory;
+	struct zk_acls joined;
+
+	buf_init(&memory, SIZE_MAX);
+	joined = attrs_join(acls, &birth->attrs, &memory);
+	if (!bytes_equal(joined.encoded, birth->acls.encoded)) {
+		birth->is_default = false;
+		birth->is_unwritable = !may_write(options, acls);
+	}
+	birth->is_inherited = false;
+	birth->acls = joined;
+	buf_release(&birth->memory);
+	birth->memory = memory;
 }
 
 /* A masked digest can't be copied, but the server fills in the session's own for "auth". */
+struct zk_acls birth_copy_acls(const struct fs_options *options, const struct zk_acls *acls,
+			       struct buf *memory)
+{
+	struct zk_acl acl;
+	int32_t count = 0;
+
+	buf_reset(memory);
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if (protect_entry_is_masked(&acl) && !is_own_user(options, acl.id))
+			continue;
+		if (protect_entry_is_masked(&acl))
+			acl = (struct zk_acl){acl.perms, bytes_of_text("auth"), bytes_of("", 0)};
+		zk_acl_write(memory, &acl);
+		count++;
+	}
+	return (struct zk_acls){count, buf_bytes(memory)};
+}
+
 static int inherit(struct birth *birth, const struct fs_options *options, const char *dir_path,
 		   const struct zk_acls *of_dir)
 {
-	struct zk_acl acl;
-
-	if (!can_inherit(options, of_dir)) {
+	birth->acls = birth_copy_acls(options, of_dir, &birth->memory);
+	/* The list is empty if the server has refused it. */
+	if (of_dir->count <= 0 || birth->acls.count < of_dir->count) {
 		log_warn("attributes",
 			 "%s: new files can't inherit its ACL, because the server shows all of it "
 			 "only with the admin permission; grant that, or mount with acl=",
 			 dir_path);
 		return EACCES;
 	}
-	buf_reset(&birth->memory);
-	for (size_t at = 0; zk_acls_next(of_dir, &at, &acl);) {
-		if (protect_entry_is_masked(&acl))
-			acl = (struct zk_acl){acl.perms, bytes_of_text("auth"), bytes_of("", 0)};
-		zk_acl_write(&birth->memory, &acl);
-	}
-	birth->acls = (struct zk_acls){of_dir->count, buf_bytes(&birth->memory)};
 	birth->is_inherited = true;
 	return 0;
 }

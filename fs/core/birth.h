@@ -13,6 +13,9 @@ struct birth {
 	struct zk_acls acls;
 	struct buf memory;
 	bool is_inherited;
+	bool is_default;    /* neither a mode directory nor a predecessor has changed anything */
+	bool is_ephemeral;  /* a file is ephemeral even outside of .ephemeral */
+	bool is_unwritable; /* a predecessor's ACL forbids this session to write after the create */
 	/* While birth_refresh waits: */
 	struct fs *fs;
 	char *dir_path;
@@ -48,6 +51,20 @@ void birth_refresh(struct birth *birth, struct fs *fs, struct bytes path,
 /* The create has just been submitted. Fill the cache in the same round trip. */
 void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes path,
 			bool is_sequential);
+
+/* Use the permissions of acls in place of the default ones. */
+void birth_set_acls(struct birth *birth, const struct fs_options *options,
+		    const struct zk_acls *acls);
+
+/*
+ * Return the entries of an ACL from the server that this mount can give to a new znode. The result
+ * points into memory, which is emptied first.
+ */
+struct zk_acls birth_copy_acls(const struct fs_options *options, const struct zk_acls *acls,
+			       struct buf *memory);
+
+/* The caller has created the file of that node, which has its czxid now. */
+void birth_note_creator(const struct birth *birth, struct node *node, const struct viewer *caller);
 
 /* Put these attributes into birth->acls. */
 void birth_set_attrs(struct birth *birth, const struct attrs *attrs);

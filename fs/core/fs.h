@@ -11,6 +11,7 @@
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
+#include "fs/core/predecessor.h"
 #include "fs/core/retry.h"
 #include "fs/core/znode.h"
 #include "src/base/buf.h"
@@ -83,10 +84,12 @@
  *
  *	main.c       the order in which the parts of a mount begin and end
  *	options      the command line
+ *	operands     its source and its directory
  *	report       going to the background, and telling the caller what became of it
  *	replica      a zkfsd of our own: its restarts and its log
  *	child        one run of it, as a child process
  *	messages     what that child says on stderr
+ *	home         returns a node's session to its own server
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	ending       how it ends its session
@@ -105,6 +108,7 @@
  *	describe     its operation and paths, for that log
  *	retry        which system calls the kernel is repeating after ESTALE
  *	call         which system call has caused a request
+ *	signals      whether the signal that has interrupted a caller is fatal
  *	pause        handles a request again a moment later
  *	gone         answers requests for what another client has removed
  *	reply        what the reply of a server says
@@ -115,6 +119,9 @@
  *	rename_tree.c   rename of a directory, and RENAME_EXCHANGE
  *	subtree      a znode with all that is below it, read for that
  *	protect      whether a rename would let others read a value
+ *	edit         keeps the ACL and the lifetime of a file that a program replaces
+ *	edit_warn    warns where that fails, and of swap files that expose a value
+ *	predecessor  remembers the files that were just removed or renamed
  *	place        what a shown name in a directory stands for
  *	name         how the name of a znode is shown
  *	stored_name  names that ZooKeeper doesn't take
@@ -141,7 +148,8 @@
  *	pages.c      reads that fill the page cache: sendfile, splice, mmap, exec
  *	handle       open files and their handles: who holds them, and what they share
  *	commit       commits a handle
- *	commit_state the states of that commit, and their legal moves
+ *	commit_send.c  the requests of that commit, and their outcomes
+ *	commit_state its states, and their legal moves
  *	fence        makes a commit depend on the znode of the handle's lock
  *	owner        has a quorum confirm that an ephemeral belongs to this session
  *	ttl          renews the files that this mount has created with a TTL
@@ -156,6 +164,7 @@
  *	lock_impl.h    what those files share
  *	lock_range   the byte ranges that can be locked
  *	contender    what a lock is on the server
+ *	contenders.c   events, retries and expiry, for all contenders
  *	lease        for how long the session, and so its locks, can't expire
  *	content      what one handle reads, and what it has written
  *	draft        writes that can be laid over any version of a value
@@ -172,7 +181,9 @@
  *	znode_acl.c     the ACLs in that cache
  *	znode_fresh.c   how long the cache may be used
  *	znode_proof.c   renews the whole cache with one question to a zkfsd
+ *	znode_limit.c   lists that are too large
  *	znode_shown.c   whether a znode is a file or a directory
+ *	znode_live   reads that must prove that the session is alive
  *	znode_stale  what the cache answers when no server does
  *	root         a root that is replaced by a symbolic link
  *	listing      which names a directory does not have
@@ -188,6 +199,8 @@
  *	compare      finds what was changed while the connection was lost
  *	inject       the queue of changes that the notifier repeats on the mount
  *	inject_answer.c     answers the notifier's own requests
+ *	inject_queue.c      merges and queues its commands
+ *	inject_follow.c     lets them follow a renamed directory
  *	inject_move.c       queues what a mv elsewhere raises
  *	command      the commands for the notifier, and their queues
  *	prefetch     asks the server about their znodes, ahead of time
@@ -207,6 +220,7 @@ struct fs {
 	struct ahead ahead;
 	struct incidents incidents;
 	struct node_table nodes;
+	struct predecessors predecessors;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */
 	struct change *change;
@@ -233,7 +247,7 @@ struct fs {
 	bool root_is_missing;         /* another client has deleted the chroot */
 	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */
 	bool is_read_only;            /* by the option ro, or a remount */
-	bool is_stale;                /* it is not, and reads go on with old data: fs/stale.h */
+	bool is_stale;                /* there is no server, and reads show old data: fs/stale.h */
 	bool lacks_quorum;            /* it is stale, and changes fail instead of waiting */
 	bool standby_live;            /* it is stale, and a server answers reads */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
@@ -243,6 +257,10 @@ struct fs {
 	bool warned_of_chmod;      /* that it has no effect without the option posix */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
+	struct {
+		unsigned count;
+		msec_t until_ms;
+	} edit_warnings; /* see fs/names/edit_warn.h */
 };
 
 /* Return jute.maxbuffer: that of the option, or else that of the server. */

@@ -17,6 +17,7 @@ fs_libfs_a_SOURCES += \
 	%D%/options.c %D%/options.h \
 	%D%/pause.c %D%/pause.h \
 	%D%/place.c %D%/place.h \
+	%D%/predecessor.c %D%/predecessor.h \
 	%D%/protect.c %D%/protect.h \
 	%D%/reply.c %D%/reply.h \
 	%D%/request.c %D%/request.h \

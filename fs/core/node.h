@@ -67,6 +67,13 @@ struct viewer {
 	bool is_notifier; /* fs/events/notifier.h */
 };
 
+/* The caller that has created a file with the default ACL and lifetime: see fs/names/edit.h. */
+struct creator {
+	struct viewer caller;
+	zxid_t czxid;     /* 0: there is no such caller */
+	int32_t aversion; /* the last one that is known to have the default permissions */
+};
+
 /* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */
 struct node;
 struct file_ops {
@@ -97,6 +104,7 @@ struct node {
 	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
 	bool loses_setuid;   /* with the next commit, whatever its mode is by then */
 	bool is_link;
+	struct creator creator;
 	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
 	struct list cached_link;   /* in node_table.cached */

@@ -23,22 +23,26 @@ bool protect_is_masked(const struct zk_acls *acls)
 	return false;
 }
 
-/* Whether acls gives that id any of perms. */
-static bool grants(const struct zk_acls *acls, struct bytes scheme, struct bytes id, int32_t perms)
+static int32_t perms_of(const struct zk_acls *acls, struct bytes scheme, struct bytes id)
 {
 	struct zk_acl acl;
+	int32_t perms = 0;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if ((acl.perms & perms) && bytes_equal(acl.scheme, scheme) &&
-		    bytes_equal(acl.id, id))
-			return true;
+		if (bytes_equal(acl.scheme, scheme) && bytes_equal(acl.id, id))
+			perms |= acl.perms;
 	}
-	return false;
+	return perms;
+}
+
+int32_t protect_perms_of_world(const struct zk_acls *acls)
+{
+	return perms_of(acls, bytes_of_text("world"), bytes_of_text("anyone"));
 }
 
 bool protect_is_public(const struct zk_acls *acls)
 {
-	return grants(acls, bytes_of_text("world"), bytes_of_text("anyone"), ZK_PERM_READ);
+	return protect_perms_of_world(acls) & ZK_PERM_READ;
 }
 
 bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
@@ -53,8 +57,43 @@ bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
 
 		if (!(acl.perms & revealing) || bytes_equal_text(acl.scheme, "auth"))
 			continue;
-		if (protect_entry_is_masked(&acl) || !grants(source, acl.scheme, acl.id, needed))
+		if (protect_entry_is_masked(&acl) ||
+		    !(perms_of(source, acl.scheme, acl.id) & needed))
 			return false;
 	}
 	return true;
+}
+
+static int32_t perms_within(const struct zk_acl *acl, const struct zk_acls *limit)
+{
+	if (bytes_equal_text(acl->scheme, "auth"))
+		return acl->perms;
+	return acl->perms & (protect_perms_of_world(limit) | perms_of(limit, acl->scheme, acl->id));
+}
+
+bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if (perms_within(&acl, limit) != acl.perms)
+			return false;
+	}
+	return true;
+}
+
+struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
+			     struct buf *memory)
+{
+	struct zk_acl acl;
+	int32_t count = 0;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		acl.perms = perms_within(&acl, limit);
+		if (acl.perms == 0)
+			continue;
+		zk_acl_write(memory, &acl);
+		count++;
+	}
+	return (struct zk_acls){count, buf_bytes(memory)};
 }

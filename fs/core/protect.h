@@ -15,6 +15,7 @@
 bool protect_is_masked(const struct zk_acls *acls);
 bool protect_entry_is_masked(const struct zk_acl *acl);
 
+int32_t protect_perms_of_world(const struct zk_acls *acls);
 /* Whether everybody may read. */
 bool protect_is_public(const struct zk_acls *acls);
 
@@ -24,5 +25,11 @@ bool protect_is_public(const struct zk_acls *acls);
  * this session, which has read the source.
  */
 bool protect_allows(const struct zk_acls *source, const struct zk_acls *target);
+
+/* Return whether acls permits nobody more than limit does. This session ("auth") is exempt. */
+bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit);
+/* Return acls without what exceeds limit. The result points into memory, which must be empty. */
+struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
+			     struct buf *memory);
 
 #endif

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/core/request.h"
 #include "fs/file/handle.h"
@@ -198,21 +199,9 @@ static void probe_create(struct checking *checking)
 	submit(checking, &request, on_create_probed);
 }
 
-static int32_t perms_of_world(const struct zk_acls *acls)
-{
-	struct zk_acl acl;
-	int32_t perms = 0;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (bytes_equal_text(acl.scheme, "world") && bytes_equal_text(acl.id, "anyone"))
-			perms |= acl.perms;
-	}
-	return perms;
-}
-
 void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls)
 {
-	if (perms_of_world(acls) & ZK_PERM_WRITE)
+	if (protect_perms_of_world(acls) & ZK_PERM_WRITE)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	access_learn(fs, zk_path_parent(path), ZK_PERM_CREATE);
 }
@@ -227,7 +216,7 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		return;
 	error = reply_acl(reply, &response);
 	checking->stat = response.stat;
-	if (!error && (perms_of_world(&response.acls) & checking->perm))
+	if (!error && (protect_perms_of_world(&response.acls) & checking->perm))
 		answer(checking, 0);
 	else if (error && error != EACCES)
 		answer(checking, error);
@@ -262,7 +251,7 @@ void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, vo
 	const struct znode *dir = znode_peek(fs, path);
 
 	if (dir && znode_is_recent(fs, dir) &&
-	    ((perms_of_world(&dir->acl.list) & ZK_PERM_CREATE) ||
+	    ((protect_perms_of_world(&dir->acl.list) & ZK_PERM_CREATE) ||
 	     is_known(fs, path, ZK_PERM_CREATE)))
 		then(data, 0);
 	else

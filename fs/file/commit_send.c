@@ -2,6 +2,7 @@
 #include "fs/file/commit_impl.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -398,6 +399,8 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		inject_reveal(fs, file->dir, file->shown, file->node);
 	if (file->unborn)
 		file_born(file, value ? value->czxid : reply->zxid);
+	if (is_create(handle))
+		birth_note_creator(&file->birth, file->node, &handle->viewer);
 	if (file->unlinked && is_create(handle))
 		delete_again(fs, path, file->node->czxid);
 	content_commit_done(&handle->content, value);
@@ -431,6 +434,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	struct fs *fs = file->fs;
 	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
 	bool moved = strcmp(path, file->node->path) != 0;
+	bool is_exclusive = handle->is_tethered || (handle->held.flags & O_EXCL);
 	bool may_lay_over =
 		handle->commit.delay != COMMIT_LATE_UNLOCKED &&
 		(handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND);
@@ -450,7 +454,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	} else if (moved &&
 		   (code == ZK_NONODE || (code == ZK_BADVERSION && handle->commit.version == -1))) {
 		commit_proceed(handle); /* an own rename was faster */
-	} else if ((code == ZK_NODEEXISTS && is_create(handle) && !handle->is_tethered) ||
+	} else if ((code == ZK_NODEEXISTS && is_create(handle) && !is_exclusive) ||
 		   (code == ZK_BADVERSION && may_lay_over)) {
 		get_newest(handle); /* lay it over the version that was faster */
 	} else {

@@ -20,12 +20,11 @@
 
 /* ---- creating by the first commit ---- */
 
-static int32_t create_flags(const struct fs *fs, const struct create_mode *mode)
+static int32_t create_flags(const struct opening *opening)
 {
-	struct create_mode actual = *mode;
+	struct create_mode actual = opening->mode;
 
-	/* The option ephemeral is for all that can be ephemeral. */
-	if (fs->options->ephemeral && !mode->container && !mode->ttl_ms)
+	if (opening->birth.is_ephemeral && !actual.container && !actual.ttl_ms)
 		actual.ephemeral = true;
 	return name_mode_flags(&actual);
 }
@@ -47,7 +46,7 @@ static void create_unborn(struct opening *opening)
 	file->dir = opening->dir;
 	node_hold(file->dir);
 	file->shown = mem_strdup(opening->shown);
-	file->create_flags = create_flags(fs, &opening->mode);
+	file->create_flags = create_flags(opening);
 	file->made_ms = msec_wall();
 	birth_move(&opening->birth, &file->birth);
 	if (!opening->is_data)
@@ -93,6 +92,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 	opening->node =
 		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);
 	node_hold(opening->node);
+	birth_note_creator(&opening->birth, opening->node, &opening->request->caller);
 	if (opening->is_data)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	else
@@ -204,7 +204,7 @@ static void create_now(void *data, int error)
 		return;
 	}
 	zk_request_create(&request, path, bytes_of("", 0), &opening->birth.acls,
-			  create_flags(fs, &opening->mode), opening->mode.ttl_ms);
+			  create_flags(opening), opening->mode.ttl_ms);
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
 	if (!request_submit(opening->request, &request, on_created, opening))
@@ -302,7 +302,7 @@ static bool can_be_unborn(const struct opening *opening)
 
 	if (opening->is_mknod || mode->ephemeral || mode->container || mode->ttl_ms != 0)
 		return false;
-	return mode->sequential || !(opening->flags & O_EXCL);
+	return mode->sequential || opening->birth.is_unwritable || !(opening->flags & O_EXCL);
 }
 
 /* An ephemeral can have no children, which must be seen at open(2). */

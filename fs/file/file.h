@@ -145,4 +145,7 @@ void file_session_lost(struct fs *fs);
 /* The mount is ending: commit all files, then run then. */
 void file_commit_all(struct fs *fs, file_then_fn then, void *data);
 
+/* Return whether the caller's process has the file open for writing. */
+bool file_is_written_by(const struct node *node, const struct viewer *caller);
+
 #endif

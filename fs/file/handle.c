@@ -248,6 +248,21 @@ int file_take_error(struct file *file)
 	return error;
 }
 
+bool file_is_written_by(const struct node *node, const struct viewer *caller)
+{
+	if (!node->file)
+		return false;
+	list_for_each (&node->file->handles, at) {
+		const struct handle *handle = list_item(at, struct handle, link);
+
+		if (handle->writable && !handle->released &&
+		    (handle->viewer.thread == caller->thread ||
+		     opener_is_process_of(handle->opener, caller->thread)))
+			return true;
+	}
+	return false;
+}
+
 const struct zk_acls *file_acls(const struct fs *fs)
 {
 	return &fs->files->acls;
@@ -257,9 +272,9 @@ const struct zk_acls *file_acls(const struct fs *fs)
 static size_t size_max(const struct file *file)
 {
 	const struct fs *fs = file->fs;
-	size_t acl_size = file->unborn && file->birth.attrs.has
-				  ? bytes_size(file->birth.acls.encoded) + ATTRS_ENTRY_SIZE_MAX
-				  : bytes_size(fs->files->acls.encoded);
+	const struct zk_acls *acls = file->unborn ? &file->birth.acls : &fs->files->acls;
+	size_t acl_size = bytes_size(acls->encoded) +
+			  (file->unborn && file->birth.attrs.has ? ATTRS_ENTRY_SIZE_MAX : 0);
 	/* create2: header, path, data, ACL, flags. setData takes less. */
 	size_t overhead = 8 + (4 + strlen(file->node->path)) + 4 + (4 + acl_size) + 4;
 

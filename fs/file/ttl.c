@@ -66,12 +66,25 @@ void ttl_remember(struct fs *fs, struct bytes path, int64_t ttl_ms, zxid_t czxid
 	map_insert(files, &file->by_path, bytes_of_text(file->path));
 }
 
-zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms)
+static const struct ttl_file *find(const struct fs *fs, struct bytes path)
 {
 	struct map_entry *found = map_find(&fs->files->with_ttl, path);
-	const struct ttl_file *file = found ? map_item(found, struct ttl_file, by_path) : NULL;
+
+	return found ? map_item(found, struct ttl_file, by_path) : NULL;
+}
+
+zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms)
+{
+	const struct ttl_file *file = find(fs, path);
 
 	return file && file->ttl_ms == ttl_ms ? file->czxid : 0;
+}
+
+int64_t ttl_of_own(const struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	const struct ttl_file *file = find(fs, path);
+
+	return file && file->czxid == czxid ? file->ttl_ms : 0;
 }
 
 void ttl_explain_refusal(struct fs *fs, const struct create_mode *mode,

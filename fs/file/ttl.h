@@ -16,6 +16,8 @@ void ttl_release(struct map *files);
 
 /* The czxid of the file that this mount has created at path with that TTL, or 0. */
 zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms);
+/* The TTL with which this mount has created that znode, or 0. */
+int64_t ttl_of_own(const struct fs *fs, struct bytes path, zxid_t czxid);
 
 /*
  * Restart the TTL of a node, which the caller holds, by writing its value again. open(2) does this,

@@ -297,17 +297,35 @@ static struct attrs change_of(const struct stat *attr, int to_set)
 	};
 }
 
-/* Whether the mode, the owner or the group would differ from what the caller sees now. */
-static bool changes_access(struct request *request, struct node *node, const struct attrs *change)
+static struct attrs shown_to_caller(struct request *request, struct node *node)
 {
-	struct attrs shown = {.has = ATTRS_ACCESS};
 	struct stat stat;
 
 	node_stat(request->fs, node, &request->caller, &stat);
-	shown.mode = stat.st_mode & 07777;
-	shown.uid = stat.st_uid;
-	shown.gid = stat.st_gid;
+	return (struct attrs){.has = ATTRS_ACCESS,
+			      .mode = stat.st_mode & 07777,
+			      .uid = stat.st_uid,
+			      .gid = stat.st_gid};
+}
+
+/* Whether the mode, the owner or the group would differ from what the caller sees now. */
+static bool changes_access(struct request *request, struct node *node, const struct attrs *change)
+{
+	struct attrs shown = shown_to_caller(request, node);
+
 	return attrs_differences(&shown, change) & change->has & ATTRS_ACCESS;
+}
+
+/*
+ * .data has the attributes of its directory. Programs set those later: chown -R after all entries,
+ * and cp and tar after the mode of the file that they are writing. So their changes are ignored.
+ * Any other chmod must not pretend that it has changed who may read or write.
+ */
+static bool data_refuses(struct request *request, struct node *node, const struct attrs *change)
+{
+	return (change->has & ATTRS_MODE) &&
+	       ((change->mode ^ shown_to_caller(request, node).mode) & 0666) &&
+	       !file_is_written_by(node, &request->caller);
 }
 
 static void warn_of_chmod(struct fs *fs, const struct node *node)
@@ -336,12 +354,11 @@ static void set_attrs(struct request *request, struct node *node, const struct a
 		if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
 			query->change.owner = request->caller.user;
 		file_after_released(fs, store_after_commit, query);
-	} else if (!changes_access(request, node, change)) {
-		attr_get(request, node);
-	} else if (fs->options->posix) {
-		request_reply_error(request, EPERM); /* .data has the attributes of its directory */
+	} else if (fs->options->posix && data_refuses(request, node, change)) {
+		request_reply_error(request, EPERM);
 	} else {
-		warn_of_chmod(fs, node);
+		if (!fs->options->posix && changes_access(request, node, change))
+			warn_of_chmod(fs, node);
 		attr_get(request, node);
 	}
 }

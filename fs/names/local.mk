@@ -2,6 +2,8 @@ fs_libfs_a_SOURCES += \
 	%D%/attr.c %D%/attr.h \
 	%D%/audience.c %D%/audience.h \
 	%D%/dir.c %D%/dir.h \
+	%D%/edit.c %D%/edit.h \
+	%D%/edit_warn.c %D%/edit_warn.h \
 	%D%/gone.c %D%/gone.h \
 	%D%/link.c %D%/link.h \
 	%D%/namespace.c %D%/namespace.h \

@@ -1,6 +1,7 @@
 #include "fs/names/namespace.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -15,6 +16,8 @@
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
 #include "fs/lock/lock.h"
+#include "fs/names/edit.h"
+#include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -37,7 +40,8 @@ struct op {
 	char *target; /* symlink */
 	struct birth birth;
 	void (*on_birth)(struct op *op);
-	struct node *made; /* held */
+	struct node *made;       /* held */
+	struct predecessor *old; /* held: the file that an unlink removes */
 	struct fuse_file_info fi;
 	int tries;
 	place_then_fn on_place; /* NULL for a lookup */
@@ -66,6 +70,7 @@ static void op_end(struct op *op)
 	free(op->path);
 	free(op->target);
 	birth_release(&op->birth);
+	predecessor_drop(op->old);
 	free(op);
 }
 
@@ -318,6 +323,39 @@ static void make_file(struct op *op)
 	op_end(op);
 }
 
+static const struct predecessor *op_predecessor(const struct op *op)
+{
+	return op->mode.sequential ? NULL : edit_find(op->request, op->dir, op_path(op));
+}
+
+static void on_defaults_known(void *data, int error)
+{
+	struct op *op = data;
+	const struct predecessor *old = op_predecessor(op);
+
+	op->birth.is_default = !op->has_mode;
+	if (!error && old)
+		error = edit_carry_over(op->fs, old, op->is_mknod || (op->fi.flags & O_EXCL),
+					&op->birth, op->has_mode ? NULL : &op->mode);
+	if (error) {
+		op_fail(op, error);
+		return;
+	}
+	edit_warn_of_side_file(op->fs, op->path, &op->birth.acls);
+	make_file(op);
+}
+
+/* Make a file that has a znode of its own, and so may be a part of an edit. */
+static void make_znode_file(struct op *op)
+{
+	const struct predecessor *old = op_predecessor(op);
+
+	if (old && edit_needs_default_acl(old))
+		birth_refresh(&op->birth, op->fs, op_path(op), on_defaults_known, op);
+	else
+		on_defaults_known(op, 0);
+}
+
 static void on_create_place(void *data, int error, const struct place *place)
 {
 	struct op *op = data;
@@ -335,7 +373,8 @@ static void on_create_place(void *data, int error, const struct place *place)
 	if (error)
 		op_fail(op, error);
 	else
-		op_prepare_birth(op, place, make_file);
+		op_prepare_birth(op, place,
+				 place->kind == PLACE_DATA ? make_file : make_znode_file);
 }
 
 void namespace_create(struct request *request, struct node *dir, const char *shown, mode_t mode,
@@ -505,21 +544,20 @@ static void submit_delete(struct op *op, struct zk_request *zk_request, request_
 		listing_refresh(op->fs, op_path(op));
 }
 
-/* A file has children only as contenders for its lock. */
-static int unlink_errno(int error)
+static void end_unlink(struct op *op, int error)
 {
-	return error == ENOTEMPTY ? EBUSY : error;
+	if (!error) {
+		edit_note_unlinked(op->fs, op->old);
+		removed(op->fs, op_path(op));
+	}
+	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
+	/* A file has children only as contenders for its lock. */
+	op_fail(op, error == ENOTEMPTY ? EBUSY : error);
 }
 
 static void on_unlinked(struct request *request, const struct zk_reply *reply, void *data)
 {
-	struct op *op = data;
-	int error = unlink_errno(reply_errno(reply));
-
-	if (!error)
-		removed(op->fs, op_path(op));
-	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
-	op_fail(op, error);
+	end_unlink(data, reply_errno(reply));
 }
 
 static void on_unlinked_locked(struct request *request, const struct zk_reply *reply, void *data)
@@ -527,13 +565,10 @@ static void on_unlinked_locked(struct request *request, const struct zk_reply *r
 	struct op *op = data;
 	size_t at;
 	int32_t code;
-	int error = unlink_errno(reply_multi_errno(reply, &code, &at));
+	int error = reply_multi_errno(reply, &code, &at);
 
 	lock_end_deletes(op->fs, op_path(op), !error);
-	if (!error)
-		removed(op->fs, op_path(op));
-	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
-	op_fail(op, error);
+	end_unlink(op, error);
 }
 
 /* The holder removes file and lock at once, so that nobody else can have it in between. */
@@ -581,6 +616,11 @@ static void unlink_znode(struct op *op)
 		op_fail(op, EISDIR);
 		return;
 	}
+	if (edit_is_pinned(op->request, op->dir, op_path(op))) {
+		op_fail(op, EPERM);
+		return;
+	}
+	op->old = edit_begin_unlink(op->request, op->dir, op_path(op));
 	locked = find_locked(op, node);
 	if (locked) {
 		unlink_locked(op, locked);

@@ -13,6 +13,9 @@
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
+ * A target that is created again stays ephemeral, and an edit (fs/names/edit.h) never gives it a
+ * wider ACL.
+ *
  * Before the source is deleted, a rename marker is created and deleted where the target can have
  * one (src/zk/rename_marker.h).
  *
@@ -35,6 +38,7 @@
 #include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
@@ -42,6 +46,8 @@
 #include "fs/core/place.h"
 #include "fs/core/protect.h"
 #include "fs/file/file.h"
+#include "fs/names/edit.h"
+#include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
@@ -54,7 +60,10 @@ static void release(struct renaming *renaming)
 
 	if (renaming->source)
 		node_drop(fs, renaming->source);
+	node_drop(fs, renaming->dir);
 	node_drop(fs, renaming->to_dir);
+	predecessor_drop(renaming->moved);
+	predecessor_drop(renaming->replaced);
 	value_drop(renaming->value);
 	buf_release(&renaming->acl_memory);
 	request_drop(renaming->request);
@@ -81,6 +90,29 @@ static void take_acls(struct renaming *renaming, const struct zk_acls *acls, str
 	renaming->acl_memory = memory;
 }
 
+static bool is_foreign(const struct renaming *renaming, const struct zk_stat *stat)
+{
+	return stat->ephemeral_owner &&
+	       stat->ephemeral_owner != zk_client_session_id(client_session(renaming->fs->client));
+}
+
+/* Unlike an editor, mv(1) asks for a free name with RENAME_NOREPLACE. */
+static void note_immovable(struct renaming *renaming)
+{
+	if (!renaming->flags && !node_of_path(renaming->fs, to_path(renaming)))
+		edit_note_immovable(renaming->fs, renaming->moved, to_path(renaming));
+}
+
+/* The renaming takes the reference over. NULL is fine. */
+static void set_replaced(struct renaming *renaming, struct predecessor *replaced)
+{
+	predecessor_drop(renaming->replaced);
+	renaming->replaced = replaced;
+	/* A program that has copied the mode of an ephemeral has copied its mark too. */
+	if (replaced && replaced->stat.ephemeral_owner)
+		renaming->attrs.mode &= ~(mode_t)S_ISVTX;
+}
+
 /* ---- the ACLs ---- */
 
 /* The source's attributes get a stamp for the target, which keeps the mtime. */
@@ -92,14 +124,82 @@ static void stamp_acls(struct renaming *renaming)
 	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
 }
 
+static bool becomes_ephemeral(const struct renaming *renaming)
+{
+	const struct predecessor *old = renaming->replaced;
+
+	/* With the option ephemeral, the lifetime of a new source is only the default. */
+	if (old && (old->stat.ephemeral_owner || renaming->fs->options->ephemeral))
+		return old->stat.ephemeral_owner != 0;
+	return renaming->stat.ephemeral_owner != 0;
+}
+
+static void keep_target_attrs(struct renaming *renaming)
+{
+	struct attrs attrs = edit_kept_attrs(renaming->fs, &renaming->replaced->attrs);
+	char memory[ATTRS_TEXT_SIZE_MAX];
+
+	if (attrs.has && !(renaming->attrs.has & ATTRS_ACCESS))
+		take_acls(renaming, &renaming->acls, attrs_format(&attrs, memory));
+}
+
 static void create_target(struct renaming *renaming)
 {
+	const struct predecessor *old = renaming->replaced;
+
 	if (renaming->target != TARGET_MODE)
-		renaming->mode.ephemeral = renaming->stat.ephemeral_owner != 0;
-	if (protect_is_masked(&renaming->acls))
+		renaming->mode.ephemeral = becomes_ephemeral(renaming);
+	if (old)
+		keep_target_attrs(renaming);
+	if (old && renaming->target == TARGET_EXPOSED && is_foreign(renaming, &old->stat)) {
+		edit_warn(renaming->fs, renaming->to,
+			  "a rename can't give it another mode, owner or ACL, because it is an "
+			  "ephemeral znode of another session");
+		rename_finish(renaming, EPERM);
+	} else if (protect_is_masked(&renaming->acls)) {
+		note_immovable(renaming);
 		rename_leave_to_copy(renaming);
-	else
+	} else if (old && old->ttl_ms) {
+		rename_leave_to_copy(renaming);
+	} else {
 		rename_submit(renaming);
+	}
+}
+
+/* The old ACL has readers that the source omits, so the target gets the ACL of the source. */
+static void create_with_source_acl(struct renaming *renaming, const struct zk_acls *old)
+{
+	if (!edit_is_temporary(renaming->moved)) {
+		create_target(renaming);
+	} else if (protect_is_within(&renaming->acls, old)) {
+		edit_warn_of_lost_readers(renaming->fs, renaming->to);
+		create_target(renaming);
+	} else {
+		edit_warn(renaming->fs, renaming->to,
+			  "a program may not replace it with a new file, because its ACL and the "
+			  "default one each permit something that the other does not; write it in "
+			  "place");
+		rename_finish(renaming, EACCES);
+	}
+}
+
+/* The target is absent because the caller has just removed or renamed it. */
+static void create_successor(struct renaming *renaming)
+{
+	struct zk_acls acls;
+	struct buf memory;
+
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	acls = edit_copy_acls(renaming->fs, renaming->replaced, &memory);
+	if (acls.count == 0) {
+		rename_finish(renaming, EACCES);
+	} else if (protect_allows(&renaming->acls, &acls)) {
+		take_acls(renaming, &acls, attrs_text_of(&renaming->acls));
+		create_target(renaming);
+	} else {
+		create_with_source_acl(renaming, &acls);
+	}
+	buf_release(&memory);
 }
 
 /* The target keeps its permissions, which are as strict as those of the source. */
@@ -129,19 +229,38 @@ static void on_target_acl(void *data, int32_t code, int error, struct znode *zno
 	} else if (renaming->target == TARGET_DATA) {
 		rename_finish(renaming,
 			      error ? error : EACCES); /* a directory can't be created again */
-	} else {
-		renaming->target = error == ENOENT ? TARGET_ABSENT : TARGET_EXPOSED;
+	} else if (error == ENOENT) {
+		renaming->target = TARGET_ABSENT;
+		set_replaced(renaming, NULL);
 		create_target(renaming);
+	} else {
+		renaming->target = TARGET_EXPOSED;
+		create_with_source_acl(renaming, error ? &(struct zk_acls){0} : &znode->acl.list);
 	}
+}
+
+static void warn_if_exposed(const struct renaming *renaming)
+{
+	const struct znode *dir = renaming->target == TARGET_DATA ? renaming->to_dir->znode : NULL;
+	const struct zk_acls *acls = dir ? &dir->acl.list : NULL;
+
+	if (renaming->replaced)
+		acls = &renaming->replaced->acls;
+	if (acls && acls->count > 0 && renaming->tries == 0)
+		edit_warn_if_exposed(renaming->fs, renaming->to, acls, renaming->from,
+				     &renaming->acls);
 }
 
 /* The source's ACL is known, and so is the kind of target. */
 static void choose_acls(struct renaming *renaming)
 {
+	warn_if_exposed(renaming);
 	if (renaming->fs->options->posix && !renaming->must_copy)
 		stamp_acls(renaming);
 	if (renaming->must_copy)
 		rename_leave_to_copy(renaming);
+	else if (renaming->target == TARGET_ABSENT && renaming->replaced)
+		create_successor(renaming);
 	else if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		create_target(renaming);
 	else if (protect_is_public(&renaming->acls) && !renaming->target_differs)
@@ -197,10 +316,21 @@ static void compare_attrs(struct renaming *renaming, const struct znode *znode)
 		attrs_shown(&renaming->attrs,
 			    renaming->source ? node_type(renaming->source) : ATTRS_FILE, options);
 
+	if (znode->stat.ephemeral_owner)
+		target.mode &= ~(mode_t)S_ISVTX;
 	/* A target whose ACL is hidden can't be created again with it. */
 	renaming->target_differs =
 		!znode->acl.is_refused && (options->posix ? attrs_differences(&source, &target) != 0
 							  : would_reveal(renaming, &znode->attrs));
+}
+
+/* Only a temporary file succeeds a predecessor. Any other one keeps its own ACL. */
+static void find_predecessor(struct renaming *renaming)
+{
+	struct predecessor *old = edit_find(renaming->request, renaming->to_dir, to_path(renaming));
+
+	set_replaced(renaming,
+		     old && edit_is_temporary(renaming->moved) ? predecessor_hold(old) : NULL);
 }
 
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
@@ -209,6 +339,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code == ZK_NONODE) {
 		renaming->target = TARGET_ABSENT;
+		find_predecessor(renaming);
 		choose_acls(renaming);
 	} else if (error) {
 		rename_finish(renaming, error);
@@ -220,6 +351,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		renaming->target = TARGET_FILE;
 		renaming->target_czxid = znode->stat.czxid;
 		renaming->mode.ephemeral = false;
+		set_replaced(renaming, edit_describe(renaming->request, renaming->to_dir, znode));
 		compare_attrs(renaming, znode);
 		choose_acls(renaming);
 	}
@@ -270,12 +402,16 @@ static void rename_tree(struct renaming *renaming);
 static void on_source(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
-	session_id_t session_id = zk_client_session_id(client_session(renaming->fs->client));
 
-	if (!error && znode->stat.ephemeral_owner && znode->stat.ephemeral_owner != session_id)
-		error = EPERM;
 	if (error) {
 		rename_finish(renaming, error);
+		return;
+	}
+	predecessor_drop(renaming->moved);
+	renaming->moved = edit_describe(renaming->request, renaming->dir, znode);
+	if (is_foreign(renaming, &znode->stat)) {
+		note_immovable(renaming);
+		rename_finish(renaming, EPERM);
 		return;
 	}
 	/* Another client has replaced the source since its lookup, so no node shows its type. */
@@ -288,6 +424,8 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		inval_inode(renaming->fs, renaming->source->nodeid);
 	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
 	renaming->attrs = node_attrs_to_keep(znode, false);
+	if (znode->stat.ephemeral_owner)
+		renaming->attrs.mode &= ~(mode_t)S_ISVTX;
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
 	renaming->stat = znode->stat;
@@ -463,10 +601,12 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 	buf_init(&renaming->acl_memory, SIZE_MAX); /* a reply bounds it */
 	renaming->request = request;
 	renaming->fs = request->fs;
+	renaming->dir = dir;
 	renaming->to_dir = to_dir;
 	renaming->to_shown = mem_strdup(to_shown);
 	renaming->flags = flags;
 	request_hold(request);
+	node_hold(dir);
 	node_hold(to_dir);
 	place_find(renaming->fs, dir, shown, on_from_place, renaming);
 }

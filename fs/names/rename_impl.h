@@ -17,6 +17,7 @@ enum target {
 struct renaming {
 	struct request *request;
 	struct fs *fs;
+	struct node *dir;    /* held */
 	struct node *to_dir; /* held */
 	char *to_shown;
 	unsigned flags;      /* RENAME_* */
@@ -31,13 +32,16 @@ struct renaming {
 	bool omits_marker;   /* the server has refused it */
 	size_t source_at;    /* the position of the first operation on the source in that multi */
 	struct buf acl_memory;
-	struct zk_acls acls;  /* the source's; then those to create the target with */
-	struct attrs attrs;   /* the source's, with its mtime */
-	bool target_differs;  /* in its type, mode, owner or group */
-	zxid_t set_mzxid;     /* of the target, after a setData; 0: none, or not known */
-	int32_t set_aversion; /* with set_mzxid */
-	bool must_copy;       /* no multi can do it */
-	zxid_t target_czxid;  /* of the znode that the target was judged by */
+	struct zk_acls acls;       /* the source's; then those to create the target with */
+	struct attrs attrs;        /* the source's, with its mtime */
+	bool target_differs;       /* in its type, mode, owner or group */
+	zxid_t set_mzxid;          /* of the target, after a setData; 0: none, or not known */
+	int32_t set_aversion;      /* with set_mzxid */
+	bool must_copy;            /* no multi can do it */
+	zxid_t target_czxid;       /* of the znode that the target was judged by */
+	struct predecessor *moved; /* held: the source, as fs/names/edit.h describes it */
+	/* Held: the target, or the predecessor of an absent one that an edit replaces; or NULL. */
+	struct predecessor *replaced;
 	int tries;
 	int target_tries; /* those of the tries that found another target */
 	unsigned losses;  /* of connections that carried the multi */

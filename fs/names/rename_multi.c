@@ -13,6 +13,7 @@
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/names/edit.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -119,6 +120,10 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	znode_listed_anew(fs, to_path(renaming));
 	listing_expect(fs, to_path(renaming), true);
 	file_renamed(renaming->source, renaming->value, czxid);
+	/* A temporary file that has only got a new name is still one. */
+	if (renaming->source && renaming->target == TARGET_ABSENT && !renaming->replaced &&
+	    edit_is_temporary(renaming->moved))
+		renaming->source->creator = (struct creator){renaming->moved->remover, czxid, 0};
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	if (renaming->target == TARGET_EXPOSED)
@@ -155,11 +160,15 @@ static void keep_time(struct renaming *renaming)
 /* The nodes are moved before events of later changes come, which are about the new ones. */
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
+	edit_note_renamed(renaming->fs, renaming->moved, to_path(renaming));
 	znode_deleted(renaming->fs, from_path(renaming));
 	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		target_created(renaming, reply);
 	else
 		target_set(renaming, reply);
+	/* The file may have the lifetime or the mode of the one that it has replaced. */
+	if (renaming->source && renaming->replaced)
+		inval_inode(renaming->fs, renaming->source->nodeid);
 	/* Others may just have made a directory of the source, or of the target. */
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))

@@ -11,6 +11,7 @@ EXTRA_DIST += \
 	%D%/damage.py \
 	%D%/damage.sh \
 	%D%/day.sh \
+	%D%/edits.py \
 	%D%/ensemble-load.py \
 	%D%/ensemble.sh \
 	%D%/failover.py \

@@ -1,6 +1,8 @@
 """System calls by path, and programs."""
+from kazoo.security import make_acl
+
 import lockstep
-from expect import require
+from expect import expect_among, require
 from pick import step
 from trees import DIR, FILE, LINK, USERS, is_within
 
@@ -113,3 +115,28 @@ def program(world, who, *words):
     lockstep.prepare(world, user.mount)
     lockstep.expect_same(user.actor.call("run", *words), user.twin.call("run", *words), words[0])
     world.note_change(user.mount, is_rename=words[0] in ("sed", "mv", "ln"))
+
+
+def editor(pick):
+    script = f"s/^v*/{pick.name()}/"
+    return pick.among(("sed", "-i", script), ("sed", "-i.bak", script),
+                      ("cp", "--remove-destination", pick.path(FILE)))
+
+
+def acl_of(world, path):
+    world.znodes.zk.sync("/")
+    return world.znodes.zk.get_acls(world.znodes.full(path))[0]
+
+
+@step(3, lambda pick: (pick.who(), pick.path(FILE), *editor(pick)))
+def edit(world, who, path, *words):
+    """A program replaces a file that has an ACL of its own."""
+    require(path in world.tree and world.tree[path].kind == FILE)
+    require(len(world.tree) < TREE_SIZE_MAX and not lockstep.has_lock_within(world, ""))
+    permissions = [*world.znodes.acl, make_acl("ip", "192.0.2.1", write=True)]
+    with world.foreign_change():
+        attributes = [entry for entry in acl_of(world, path) if not entry.perms]
+        world.znodes.zk.set_acls(world.znodes.full(path), permissions + attributes)
+    program(world, who, *words, path)
+    expect_among([entry for entry in acl_of(world, path) if entry.perms], [permissions],
+                 "an edit keeps the ACL")

@@ -185,6 +185,7 @@ struct fs *fake_mount_begin(bool one_shot)
 	fs->session_live = true;
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
+	predecessors_init(&fs->predecessors);
 	fs->change = change_new(fs);
 	fs->znodes.watched = !one_shot;
 	if (one_shot)
@@ -200,6 +201,7 @@ void fake_mount_end(struct fs *fs)
 {
 	fake_znodes_answer_all();
 	change_free(fs->change);
+	predecessors_release(&fs->predecessors);
 	node_table_release(fs);
 	znode_cache_release(&fs->znodes);
 	fake_znodes_release();

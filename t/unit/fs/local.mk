@@ -13,6 +13,7 @@ unit_tests += \
 	%D%/test-fs-node \
 	%D%/test-fs-opener \
 	%D%/test-fs-overflow \
+	%D%/test-fs-predecessor \
 	%D%/test-fs-rename \
 	%D%/test-fs-retry \
 	%D%/test-fs-znode

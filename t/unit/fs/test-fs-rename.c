@@ -9,6 +9,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "fs/names/subtree.h"
@@ -112,6 +113,11 @@ void attr_store(struct fs *of, struct node *node, const struct attr_change *chan
 		void (*then)(void *data, int error), void *data)
 {
 	fail();
+}
+
+int64_t ttl_of_own(const struct fs *of, struct bytes path, zxid_t czxid)
+{
+	return 0;
 }
 
 struct node *file_unborn_first(const struct node *dir)

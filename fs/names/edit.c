@@ -1,0 +1,273 @@
+#include "fs/names/edit.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/protect.h"
+#include "fs/core/reply.h"
+#include "fs/file/opener.h"
+#include "fs/file/ttl.h"
+#include "fs/names/edit_warn.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+/* A getACL that precedes a delete. */
+struct asking {
+	struct fs *fs;
+	struct predecessor *file; /* held */
+	uint64_t id;
+};
+
+static bool is_same_process(const struct viewer *one, const struct viewer *other)
+{
+	if (one->thread == 0 && other->thread == 0)
+		return one->user == other->user;
+	return opener_is_same_process(one->thread, other->thread);
+}
+
+/* A mode directory has no czxid of its own. */
+static zxid_t czxid_of_dir(const struct fs *fs, const struct node *dir)
+{
+	const struct node *node = node_of_path(fs, bytes_of_text(dir->path));
+
+	return node ? node->czxid : 0;
+}
+
+/* ---- the old file ---- */
+
+struct predecessor *edit_describe(const struct request *request, const struct node *dir,
+				  const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	struct predecessor *file = predecessor_new(path, &request->caller);
+	const struct node *node = node_of_path(request->fs, path);
+
+	if (node)
+		file->creator = node->creator;
+	file->dir_czxid = czxid_of_dir(request->fs, dir);
+	file->stat = znode->stat;
+	file->ttl_ms = ttl_of_own(request->fs, path, znode->stat.czxid);
+	file->attrs = znode->attrs;
+	file->is_acl_hidden = znode->acl.is_refused;
+	predecessor_set_acls(file, &znode->acl.list);
+	return file;
+}
+
+/* Without an answer, the description from the cache stays. */
+static void take_acl(struct predecessor *file, const struct zk_reply *reply)
+{
+	struct zk_get_acl_response response = {0};
+	int error = reply_acl(reply, &response);
+	struct attrs attrs;
+
+	if (error && error != EACCES)
+		return;
+	file->is_acl_hidden = error == EACCES;
+	predecessor_set_acls(file, &response.acls);
+	if (!error && response.stat.czxid != file->stat.czxid)
+		file->ttl_ms = 0;
+	if (!error)
+		file->stat = response.stat;
+	if (attrs_parse(attrs_text_of(&response.acls), &attrs))
+		file->attrs = attrs;
+}
+
+static void on_acl(const struct zk_reply *reply, void *data)
+{
+	struct asking *asking = data;
+
+	if (reply->outcome == ZK_OUTCOME_LATE)
+		client_abandon(asking->fs->client, asking->id);
+	else if (asking->file->fate == PREDECESSOR_PRESENT)
+		take_acl(asking->file, reply);
+	predecessor_drop(asking->file);
+	free(asking);
+}
+
+/* No watch reports a setACL, so the cached ACL may be outdated. */
+static void read_acl(struct fs *fs, struct predecessor *file)
+{
+	struct asking *asking = mem_alloc(sizeof(*asking));
+	struct zk_request request;
+
+	*asking = (struct asking){.fs = fs, .file = file};
+	zk_request_get_acl(&request, bytes_of_text(file->path));
+	if (client_submit(fs->client, &request, on_acl, asking, &asking->id) == 0)
+		predecessor_hold(file);
+	else
+		free(asking);
+}
+
+struct predecessor *edit_begin_unlink(const struct request *request, const struct node *dir,
+				      struct bytes path)
+{
+	struct znode *znode = znode_use(request->fs, path);
+	struct predecessor *file = edit_describe(request, dir, znode);
+
+	znode_unuse(request->fs, znode);
+	read_acl(request->fs, file);
+	return file;
+}
+
+bool edit_is_temporary(const struct predecessor *file)
+{
+	const struct creator *creator = &file->creator;
+
+	return creator->czxid != 0 && creator->czxid == file->stat.czxid &&
+	       creator->aversion == file->stat.aversion && !file->is_acl_hidden &&
+	       is_same_process(&creator->caller, &file->remover);
+}
+
+static bool is_backup_of(const struct predecessor *file, struct bytes path)
+{
+	return bytes_size(path) == strlen(file->path) + 1 &&
+	       bytes_begins_with(path, bytes_of_text(file->path)) &&
+	       bytes_ends_with(path, bytes_of_text("~"));
+}
+
+static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate fate,
+		 bool passes_on)
+{
+	struct bytes path = bytes_of_text(file->path);
+
+	file->fate = fate;
+	if (file->remover.thread == 0)
+		file->stat.ephemeral_owner = file->ttl_ms = 0;
+	if (passes_on && (file->acls.count > 0 || file->is_acl_hidden))
+		predecessors_add(&fs->predecessors, file, loop_now_ms(fs->loop));
+	else
+		predecessors_forget(&fs->predecessors, path);
+}
+
+void edit_note_unlinked(struct fs *fs, struct predecessor *file)
+{
+	note(fs, file, PREDECESSOR_UNLINKED, !edit_is_temporary(file));
+}
+
+void edit_note_renamed(struct fs *fs, struct predecessor *file, struct bytes to)
+{
+	note(fs, file, PREDECESSOR_RENAMED, is_backup_of(file, to) || !edit_is_temporary(file));
+}
+
+void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes to)
+{
+	if (is_backup_of(file, to))
+		note(fs, file, PREDECESSOR_PINNED, true);
+}
+
+static struct predecessor *find(const struct request *request, const struct node *dir,
+				struct bytes path)
+{
+	struct predecessor *found =
+		predecessors_find(&request->fs->predecessors, path, request->begun_ms);
+
+	if (!found || found->dir_czxid != czxid_of_dir(request->fs, dir))
+		return NULL;
+	return is_same_process(&found->remover, &request->caller) ? found : NULL;
+}
+
+bool edit_is_pinned(const struct request *request, const struct node *dir, struct bytes path)
+{
+	struct predecessor *found = find(request, dir, path);
+
+	return found && found->fate == PREDECESSOR_PINNED;
+}
+
+/* ---- the new file ---- */
+
+struct predecessor *edit_find(const struct request *request, const struct node *dir,
+			      struct bytes path)
+{
+	struct predecessor *found = find(request, dir, path);
+
+	return found && found->fate != PREDECESSOR_PINNED ? found : NULL;
+}
+
+struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, struct buf *memory)
+{
+	struct zk_acls acls = birth_copy_acls(fs->options, &old->acls, memory);
+
+	if (acls.count == 0)
+		edit_warn(fs, old->path,
+			  "a program has removed it and may not create it again, because the "
+			  "server has hidden its ACL from this mount");
+	else if (acls.count < old->acls.count)
+		edit_warn(fs, old->path,
+			  "a program has replaced it, and other users have lost their ACL entries, "
+			  "which this mount can copy only with the admin permission");
+	return acls;
+}
+
+struct attrs edit_kept_attrs(const struct fs *fs, const struct attrs *stored)
+{
+	struct attrs attrs = *stored;
+
+	attrs.has &= fs->options->posix || attrs.type != ATTRS_FILE ? 0u : ATTRS_ACCESS;
+	return attrs;
+}
+
+bool edit_needs_default_acl(const struct predecessor *old)
+{
+	return protect_is_public(&old->acls) && !zk_acls_are_open(&old->acls);
+}
+
+/*
+ * An editor saves the value that it has read. A program that removes the file or uses O_EXCL may
+ * bring a secret instead, and a private default ACL must protect that.
+ */
+static int carry_acls_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
+			   struct birth *birth)
+{
+	bool may_be_secret = old->fate == PREDECESSOR_UNLINKED || is_exclusive;
+	bool becomes_private =
+		may_be_secret && protect_is_public(&old->acls) && !protect_is_public(&birth->acls);
+	struct zk_acls acls;
+	struct buf memory;
+
+	if (becomes_private)
+		edit_warn_of_lost_readers(fs, old->path);
+	if (may_be_secret && zk_acls_are_open(&old->acls))
+		return 0;
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	acls = becomes_private ? protect_limit(&birth->acls, &old->acls, &memory)
+			       : edit_copy_acls(fs, old, &memory);
+	if (acls.count > 0)
+		birth_set_acls(birth, fs->options, &acls);
+	buf_release(&memory);
+	return acls.count > 0 ? 0 : EACCES;
+}
+
+static void carry_lifetime_over(struct fs *fs, const struct predecessor *old, struct birth *birth,
+				struct create_mode *mode)
+{
+	session_id_t owner = old->stat.ephemeral_owner;
+
+	if (owner && owner != zk_client_session_id(client_session(fs->client)))
+		edit_warn(fs, old->path,
+			  "a program has replaced the ephemeral znode of another session, and the "
+			  "new one lasts as long as the session of this mount");
+	if (old->ttl_ms || birth->is_ephemeral != (owner != 0))
+		birth->is_default = false;
+	birth->is_ephemeral = owner != 0;
+	mode->ttl_ms = old->ttl_ms;
+}
+
+int edit_carry_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
+		    struct birth *birth, struct create_mode *mode)
+{
+	struct attrs attrs = edit_kept_attrs(fs, &old->attrs);
+	int error = carry_acls_over(fs, old, is_exclusive, birth);
+
+	if (error)
+		return error;
+	log_debug("edit", "%s: the new file succeeds the one that its creator has removed",
+		  old->path);
+	if (attrs.has) {
+		birth_set_attrs(birth, &attrs);
+		birth->is_default = false;
+	}
+	if (mode && old->remover.thread != 0)
+		carry_lifetime_over(fs, old, birth, mode);
+	return 0;
+}
