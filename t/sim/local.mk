@@ -70,7 +70,7 @@ check_LIBRARIES += %D%/store/librig.a
 t_sim_store_librig_a_SOURCES = \
 	%D%/store/crash-inode.c %D%/store/crash-inode.h \
 	%D%/store/crash-vfs.c %D%/store/crash-vfs.h \
-	%D%/store/store-rig.c %D%/store/store-rig.h
+	%D%/store/store-rig.c %D%/store/store-rig-dirs.c %D%/store/store-rig.h
 %D%/store/%: LDADD = t/sim/store/librig.a replica/store/libstore.a replica/sqlite/libsqlite.a replica/zab/libzab.a \
 	$(tree_libs) $(SQLITE_LIBS) $(CMOCKA_LIBS)
 
