@@ -52,6 +52,11 @@ was_warned_first () {
 	grep -hE 'the tree takes|limit=memory' 1/log 2/log 3/log | sort | head -n 1 | grep 'tree takes'
 }
 
+written_by_leader () {
+	sed -n 's/^wchar: //p' "/proc/$(cat "$(leader)/pid")/io"
+}
+
+# The leader writes a snapshot once, to the socket. Temporary files would delay its first byte.
 can_be_operated () {
 	lock_works 1 && old=$(leader) && kill_member "$old" && wait_for 60 leader &&
 	start_member zkfsd "$old" &&
@@ -60,7 +65,9 @@ can_be_operated () {
 		stop_member "$each" && start_member zkfsd "$each" && lock_works "$each" || return 1
 	done &&
 	old=$(a_follower) && stop_member "$old" && rm -r "$old/data/zkfs-1" &&
+	written=$(written_by_leader) &&
 	launch_member zkfsd "$old" && all_live "a snapshot" &&
+	test $(($(written_by_leader) - written)) -lt $((size * 5 / 4)) &&
 	prlimit --data=$((64 << 20)) "$builddir/zkfsd" --backup copy 1/zoo.cfg && rm -r copy
 }
 

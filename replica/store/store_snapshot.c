@@ -219,7 +219,8 @@ static int note_acls(struct store_snapshot *snapshot, struct error *ret_error)
 	int error;
 	int code;
 
-	error = store_db_prepare(db, "select distinct acl from znode", &statement, ret_error);
+	/* The writer skips duplicates. DISTINCT would index them all in a temporary file. */
+	error = store_db_prepare(db, "select acl from znode", &statement, ret_error);
 	if (error)
 		return error;
 	while (!error && (code = sqlite3_step(statement)) == SQLITE_ROW) {
