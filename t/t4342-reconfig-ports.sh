@@ -181,4 +181,20 @@ test_expect_success 'clientPort opens the plain port at its own address, until t
 	! four_letter "$plain" ruok
 EOT
 
+test_expect_success 'no member gets the quorum port of another, but old duplicates can be repaired' - <<\EOT
+	members='1 2 3 4' && stop_ensemble && rm -r 1 2 3 4 &&
+	make_ensemble 2 reconfigEnabled=true "DigestAuthenticationProvider.superDigest=$super" \
+		server.5=localhost:1:2:observer server.6=localhost:1:2:observer \
+		server.7=localhost:1:2:observer &&
+	start_member zkfsd 1 2 &&
+	taken='has the host and quorum port of server' &&
+	test_fails_with "server.8 $taken" ask 1 -add 8=LocalHost:1:3:observer &&
+	test_fails_with "server.5 $taken.2" ask 1 -add "5=127.0.0.1:$(cat 2/quorum_port):2:observer" &&
+	test_fails_with "server.8 $taken.2" ask 1 -members \
+		"$(line_of 1),$(line_of 2),server.8=127.0.0.1:$(cat 2/quorum_port):2:observer" &&
+	ask 1 -remove 7 &&
+	ask 1 -add 6=127.0.0.2:1:2:observer &&
+	ask 1 -add 5=0.0.0.0:1:2:observer,6=0.0.0.0:1:2:observer
+EOT
+
 test_done

@@ -227,6 +227,19 @@ static bool is_any(const char *host)
 	return !host || host[strspn(host, "0.:")] == '\0';
 }
 
+bool quorum_server_shares_place(const struct quorum_server *a, const struct quorum_server *b)
+{
+	for (size_t i = 0; i < a->address_count; i++) {
+		const struct quorum_address *at = &a->addresses[i];
+
+		for (size_t j = 0; j < b->address_count; j++)
+			if (at->quorum_port == b->addresses[j].quorum_port && !is_any(at->host) &&
+			    strcasecmp(at->host, b->addresses[j].host) == 0)
+				return true;
+	}
+	return false;
+}
+
 static bool overlap(const char *a, const char *b)
 {
 	return is_any(a) || is_any(b) || strcmp(a, b) == 0;

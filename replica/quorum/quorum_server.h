@@ -51,6 +51,9 @@ void quorum_server_write(struct buf *text, const struct quorum_server *server);
 /* Whether peers reach both at the same hosts and quorum ports. */
 bool quorum_server_is_at_same_place(const struct quorum_server *a, const struct quorum_server *b);
 
+/* Whether both lines have a quorum host and port in common. A wildcard names no host. */
+bool quorum_server_shares_place(const struct quorum_server *a, const struct quorum_server *b);
+
 /* Whether a listener at host (NULL: all addresses) and port would collide with one of this line. */
 bool quorum_server_has_peer_port(const struct quorum_server *server, const char *host, int port);
 bool quorum_server_has_client_port(const struct quorum_server *server, const char *host, int port);

@@ -280,6 +280,38 @@ static enum zk_code check_line(const struct reconfig_rules *rules, const struct 
 		     : ZK_OK;
 }
 
+static bool has_stayed(const struct next *before, const struct quorum_server *server)
+{
+	for (size_t i = 0; i < before->count; i++)
+		if (before->servers[i].id == server->id)
+			return quorum_server_is_at_same_place(&before->servers[i], server);
+	return false;
+}
+
+/* Only new and moved members are checked, so old duplicates can be repaired one at a time. */
+static enum zk_code check_places(const struct members *last, const struct members *members,
+				 struct error *ret_error)
+{
+	struct next *before = begin(last), *next = begin(members);
+	enum zk_code code = ZK_OK;
+
+	for (size_t i = 0; code == ZK_OK && i < next->count; i++) {
+		const struct quorum_server *server = &next->servers[i];
+
+		if (has_stayed(before, server))
+			continue;
+		for (size_t j = 0; j < next->count; j++)
+			if (j != i && quorum_server_shares_place(server, &next->servers[j]))
+				code = error_set(ret_error, ZK_BADARGUMENTS,
+						 "server.%" PRId64
+						 " has the host and quorum port of server.%" PRId64,
+						 server->id, next->servers[j].id);
+	}
+	release(before);
+	release(next);
+	return code;
+}
+
 /* ---- all of it ---- */
 
 static enum zk_code check(const struct zab *zab, const struct reconfig_rules *rules,
@@ -293,6 +325,8 @@ static enum zk_code check(const struct zab *zab, const struct reconfig_rules *ru
 			       is_incremental, ret_error) != ZK_OK)
 			return ZK_BADARGUMENTS;
 	}
+	if (check_places(zab_members(zab), members, ret_error) != ZK_OK)
+		return ZK_BADARGUMENTS;
 	if (rules->is_standalone_enabled && members_voter_count(members) < 2)
 		return error_set(ret_error, ZK_BADARGUMENTS,
 				 "a single voter needs standaloneEnabled=false");
