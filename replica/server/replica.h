@@ -50,9 +50,9 @@
  * takes it to proposal; the learner replies when the transaction has come back and is applied.
  *
  * While a SNAP streams in, the tree in memory is dropped first and the new one is built as the
- * rows pass to the store, so memory never holds two. If the stream breaks, REPLICA_RELOAD asks for
- * the old one from the disk; nothing that the core wants is done before it is back, so that the
- * replica neither votes nor leads nor follows.
+ * rows pass to the store. Only the history may keep the old tree, if both fit into memory
+ * (history/undo_log_life.h). If the stream breaks, REPLICA_RELOAD asks for the old tree from the
+ * disk. Until it is back, the replica neither votes nor leads nor follows.
  *
  * An ensemble's replica writes its configuration into /zookeeper/config of every tree that it
  * gets, at the start, from a leader or from the disk: no transaction, the one znode in which

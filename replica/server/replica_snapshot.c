@@ -1,7 +1,7 @@
 /*
- * The stream behind SNAP. Its rows build the new tree in memory and pass on to the store, which
- * stages them; the old tree is freed faster than the new one grows, so that memory never holds
- * both. It is on the disk still, and comes back from there if the stream breaks or the leader goes.
+ * The stream after SNAP. Its rows build the new tree in memory and pass on to the store, which
+ * stages them. The old tree is freed faster than the new one grows, unless the history keeps it for
+ * a comparison. It is loaded from the disk again if the stream breaks or the leader goes.
  */
 #include <errno.h>
 

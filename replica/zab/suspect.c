@@ -47,7 +47,10 @@ bool suspect_may_promise(const struct zab *zab)
 	return zab->vote.peer_epoch == zab->current_epoch && zab->vote.zxid >= zab->logged;
 }
 
-/* Only a snapshot of Apache's, which is the base then, can hold uncommitted transactions. */
+/*
+ * A suspect refuses data that lacks a transaction that it has delivered. The exception is a suspect
+ * that has delivered nothing since a snapshot: Apache's snapshots can hold uncommitted changes.
+ */
 bool suspect_may_install(struct zab *zab)
 {
 	if (!zab_is_suspect(zab) || zab->delivered == zab->base ||

@@ -14,9 +14,10 @@ static inline bool zk_erase_is_record(struct bytes path, size_t child_count)
 }
 
 /*
- * An embedded server has no super user. A connection of its owner or of root has those rights
- * between two ZK_PAST_RESOLVE questions with these parts, each sent while no other is open. A mount
- * acts for other users too, and never sends them. They have no effect on any other connection.
+ * An embedded server has no super user, so its owner or root asks for those rights before an erase.
+ * A ZK_PAST_RESOLVE question with ZK_ERASE_BEGIN grants them to that one connection, and one with
+ * ZK_ERASE_END takes them back. The client sends each while it has no other question open. A mount
+ * never sends them, because it also acts for other users.
  */
 enum { ZK_ERASE_BEGIN = 1 << 29, ZK_ERASE_END = 1 << 30 };
 
