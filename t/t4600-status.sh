@@ -50,6 +50,32 @@ test_expect_success 'a single server in the connect string does not speak for th
 	says "runs alone"
 '
 
+# status_of NAME...: the servers are listed together, and the ensemble is healthy.
+status_of () {
+	"$zkcli" -server "$(address_of "$@" | paste -s -d ,)" status >out
+}
+
+test_expect_success 'each listed server that is foreign, silent or not serving gets a warning' - <<\EOT
+	status_of 1 2 3 4 && ! says "listed server" &&
+	write_ensemble other -- standaloneEnabled=false &&
+	write_ensemble waiting absent &&
+	write_zoo_cfg frozen &&
+	launch_zkfsd waiting && start_member zkfsd single other frozen &&
+	test_when_finished "kill_member single; kill_member other; kill_member frozen; kill_member waiting" &&
+	silence "$(cat frozen/pid)" &&
+	soon_says waiting "not serving" &&
+	status_of single 1 other down frozen waiting &&
+	says "! The listed server $(address_of single) runs alone" &&
+	says "$(address_of other) belongs to another ensemble" &&
+	says "$(address_of down) does not answer" &&
+	says "$(address_of frozen) does not answer" &&
+	says "$(address_of waiting) is not serving" &&
+	! says "list of voters" &&
+	"$zkcli" -server "$(address_of 1),$(address_of down)" status --json >out &&
+	"$PYTHON" -m json.tool out &&
+	says '"member": null, "kind": "listed"'
+EOT
+
 test_expect_success 'a dead observer degrades the ensemble, but costs no tolerance' '
 	kill_member 4 &&
 	all_say "1 2 3" degraded 1 "$ok" "$ok" "$ok" unreachable &&
@@ -106,6 +132,7 @@ test_expect_success 'without a quorum, an empty voter and the newest data are na
 	wait_for 20 "status_at 2 && says \"Server 3 has no data and no vote\"" &&
 	status_at 2 && test_equal 2 $status &&
 	says "server 2 has the newest data" &&
+	! says "listed server" &&
 	status_at 3 --json && grep "\"newest_data\": 2," out
 '
 

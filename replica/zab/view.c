@@ -459,5 +459,6 @@ void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)
 	view_take(zab, ret_view);
 	for (size_t i = 0; i < ensemble_row_count(ret_view); i++)
 		add_address(zab, &ret_view->members[i]);
+	ret_view->ensemble_id = zab->is_serving ? zab->identity.id : 0;
 	health_describe(zab, ret_view);
 }

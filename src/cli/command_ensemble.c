@@ -22,11 +22,13 @@ static void on_result(const struct ensemble_result *result, void *data)
 	*(struct waiting *)data = (struct waiting){.is_done = true, .result = *result};
 }
 
-struct ensemble_result command_survey(struct shell *shell, const char *server)
+static struct ensemble_result run_survey(struct shell *shell, const char *server,
+					 bool checks_listed)
 {
 	struct client *client = shell->session ? session_client(shell->session) : NULL;
 	struct waiting waiting = {0};
 	struct ensemble_view *view = &waiting.result.view;
+	struct ensemble_survey *survey;
 	struct zk_servers servers;
 	struct error why;
 
@@ -37,18 +39,25 @@ struct ensemble_result command_survey(struct shell *shell, const char *server)
 		return waiting.result;
 	}
 	loop_catch_up(&shell->loop);
-	(void)ensemble_survey_begin(&shell->loop, &servers, shell->profile->tls, client, on_result,
-				    &waiting); /* it runs to its end */
+	survey = ensemble_survey_begin(&shell->loop, &servers, shell->profile->tls, client,
+				       on_result, &waiting);
+	if (checks_listed)
+		ensemble_survey_check_listed(survey);
 	while (!waiting.is_done)
 		loop_turn(&shell->loop, true);
 	zk_servers_release(&servers);
 	return waiting.result;
 }
 
-/* A session costs the ensemble two writes, so one is opened only if a server demands a login. */
-static void take_view(struct shell *shell, struct ensemble_view *ret_view)
+struct ensemble_result command_survey(struct shell *shell, const char *server)
 {
-	struct ensemble_result result = command_survey(shell, shell->server);
+	return run_survey(shell, server, false);
+}
+
+/* A session costs the ensemble two writes, so one is opened only if a server demands a login. */
+static void take_view(struct shell *shell, bool checks_listed, struct ensemble_view *ret_view)
+{
+	struct ensemble_result result = run_survey(shell, shell->server, checks_listed);
 	bool prints_watches = shell->prints_watches;
 
 	if (result.source == ENSEMBLE_FROM_SRVR_WITHOUT_LOGIN &&
@@ -57,7 +66,7 @@ static void take_view(struct shell *shell, struct ensemble_view *ret_view)
 		if ((shell->session || shell_connect(shell, NULL) == SHELL_OK) &&
 		    session_wait_connected(shell->session, ENSEMBLE_QUERY_TIMEOUT_MS, false)) {
 			ensemble_view_release(&result.view);
-			result = command_survey(shell, shell->server);
+			result = run_survey(shell, shell->server, checks_listed);
 		}
 		shell->prints_watches = prints_watches;
 	}
@@ -70,7 +79,7 @@ int command_status(struct shell *shell, const struct arguments *arguments)
 {
 	struct ensemble_view view;
 
-	take_view(shell, &view);
+	take_view(shell, true, &view);
 	if (view.member_count == 0)
 		(void)shell_fail(shell, "%s", view.summary); /* the connect string is wrong */
 	else if (arguments_have_any(arguments))
@@ -169,7 +178,7 @@ static int await_leader(struct shell *shell, int64_t target, int64_t old_epoch)
 	do {
 		ensemble_view_release(&view);
 		session_pause(shell->session, HANDOVER_POLL_MS);
-		take_view(shell, &view);
+		take_view(shell, false, &view);
 	} while (view.epoch <= old_epoch && loop_now_ms(&shell->loop) < end_ms);
 	status = report_outcome(shell, &view, target);
 	ensemble_view_release(&view);

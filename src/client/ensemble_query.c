@@ -98,6 +98,11 @@ void ensemble_read_srvr(struct bytes answer, const char *address, struct ensembl
 
 /* ---- the query ---- */
 
+const char *ensemble_query_address(const struct ensemble_query *query)
+{
+	return query->address;
+}
+
 void ensemble_cancel(struct ensemble_query *query)
 {
 	if (!query)

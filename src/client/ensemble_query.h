@@ -44,6 +44,7 @@ typedef void ensemble_on_result(const struct ensemble_result *result, void *data
 struct ensemble_query *ensemble_ask(struct loop *loop, const struct ensemble_request *request,
 				    ensemble_on_result *on_result, void *data);
 void ensemble_cancel(struct ensemble_query *query); /* on_result is not called. Takes NULL */
+const char *ensemble_query_address(const struct ensemble_query *query); /* "host:port" */
 
 /* A result from an answer to srvr alone. address names the server. */
 void ensemble_read_srvr(struct bytes answer, const char *address, struct ensemble_view *ret_view);

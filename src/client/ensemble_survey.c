@@ -5,19 +5,21 @@
 
 #include "src/base/mem.h"
 
-/* How long the other servers get to add their warnings to the leader's view. */
-enum { GRACE_MS = 300 };
+/* How long the other servers get to answer after the leader's view has arrived. */
+enum { GRACE_MS = 300, LISTED_GRACE_MS = 1000 };
 
 struct question {
 	struct ensemble_survey *survey;
 	struct ensemble_query *query; /* NULL: it is over */
 	struct ensemble_result result;
+	char address[ENSEMBLE_ADDRESS_SIZE];
 };
 
 struct ensemble_survey {
 	ensemble_on_result *on_result;
 	void *data;
 	bool has_tls;
+	bool checks_listed;
 	uv_timer_t grace;
 	size_t open_count;
 	size_t count;
@@ -147,6 +149,49 @@ static void combine(const struct question *questions, size_t count, struct ensem
 		       "%zu of the %zu servers that were asked are serving.", serving_count, count);
 }
 
+static bool is_foreign(const struct ensemble_view *view, const struct ensemble_view *other)
+{
+	return view->ensemble_id != 0 && other->ensemble_id != 0 &&
+	       view->ensemble_id != other->ensemble_id;
+}
+
+/* Returns NULL if the server's answer agrees with the view. */
+static const char *find_contradiction(const struct ensemble_view *view,
+				      const struct ensemble_result *result)
+{
+	const struct ensemble_view *other = &result->view;
+
+	if (result->source == ENSEMBLE_FROM_NOTHING)
+		return "does not answer.";
+	if (runs_alone(result))
+		return "runs alone, so its clients see another tree.";
+	if (is_foreign(view, other))
+		return "belongs to another ensemble, so its clients see another tree.";
+	if (!serves(result))
+		return view->grade == ENSEMBLE_NOT_SERVING ? NULL : "is not serving.";
+	if (view->leader != ENSEMBLE_NOT_KNOWN && other->leader != ENSEMBLE_NOT_KNOWN &&
+	    (view->leader != other->leader || view->epoch != other->epoch))
+		return "has another leader. Unless the leader has just changed, it belongs to "
+		       "another ensemble.";
+	return NULL;
+}
+
+static void warn_of_listed(const struct question *questions, size_t count,
+			   struct ensemble_view *view)
+{
+	view->listed_warnings = mem_alloc(count * sizeof(*view->listed_warnings));
+	for (size_t i = 0; i < count; i++) {
+		const char *contradiction = find_contradiction(view, &questions[i].result);
+		struct ensemble_warning warning = {.kind = "listed"};
+
+		if (!contradiction)
+			continue;
+		(void)snprintf(warning.text, sizeof(warning.text), "The listed server %.190s %s",
+			       questions[i].address, contradiction); /* it fits */
+		view->listed_warnings[view->listed_warning_count++] = warning;
+	}
+}
+
 /* Apache's leaders and older ones do not list a server that follows them without being a member. */
 static void add_joiner(struct ensemble_view *view, const struct ensemble_view *other,
 		       const struct ensemble_member *own)
@@ -172,12 +217,15 @@ static void add_own_reports(const struct question *questions, size_t count,
 		const struct ensemble_member *own = ensemble_find_row(other, other->self);
 		struct ensemble_member *member = ensemble_find_row(view, other->self);
 
-		if (!own || !knows_members(&questions[i].result))
+		if (!own || !knows_members(&questions[i].result) || is_foreign(view, other))
 			continue;
 		if (!member) {
 			add_joiner(view, other, own);
 			continue;
 		}
+		/* This answer may come from a second server with the member's ID. */
+		if (member->state == ENSEMBLE_IN_SYNC && !serves(&questions[i].result))
+			continue;
 		if (member->history.span_ms == ENSEMBLE_NOT_KNOWN)
 			member->history = own->history;
 		if (own->checkup.freshness == ENSEMBLE_CURRENT)
@@ -214,10 +262,13 @@ void ensemble_survey_cancel(struct ensemble_survey *survey)
 static void finish(struct ensemble_survey *survey)
 {
 	struct ensemble_result *best = find_best(survey->questions, survey->count);
-	struct ensemble_result result = *best;
+	struct ensemble_result result;
 	ensemble_on_result *on_result = survey->on_result;
 	void *data = survey->data;
 
+	if (survey->checks_listed && knows_members(best))
+		warn_of_listed(survey->questions, survey->count, &best->view);
+	result = *best;
 	if (knows_members(best) || survey->count == 1)
 		best->view = (struct ensemble_view){0}; /* the result owns it now */
 	else
@@ -239,13 +290,16 @@ static void on_answer(const struct ensemble_result *result, void *data)
 {
 	struct question *question = data;
 	struct ensemble_survey *survey = question->survey;
+	bool is_enough = !survey->checks_listed && has_all_checkups(&result->view);
 
 	question->query = NULL;
 	question->result = *result;
-	if (--survey->open_count == 0 || (is_complete(result) && has_all_checkups(&result->view)))
+	if (--survey->open_count == 0 || (is_complete(result) && is_enough))
 		finish(survey);
 	else if (is_complete(result))
-		(void)uv_timer_start(&survey->grace, on_grace, GRACE_MS, 0); /* always 0 */
+		(void)uv_timer_start(&survey->grace, on_grace,
+				     survey->checks_listed ? LISTED_GRACE_MS : GRACE_MS,
+				     0); /* always 0 */
 }
 
 struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk_servers *servers,
@@ -266,10 +320,17 @@ struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk
 							 .port = servers->servers[i].port,
 							 .tls = tls,
 							 .client = client};
+		struct question *question = &survey->questions[i];
 
-		survey->questions[i].survey = survey;
-		survey->questions[i].query =
-			ensemble_ask(loop, &request, on_answer, &survey->questions[i]);
+		question->survey = survey;
+		question->query = ensemble_ask(loop, &request, on_answer, question);
+		ensemble_set_text(question->address, sizeof(question->address),
+				  bytes_of_text(ensemble_query_address(question->query)));
 	}
 	return survey;
+}
+
+void ensemble_survey_check_listed(struct ensemble_survey *survey)
+{
+	survey->checks_listed = true;
 }

@@ -19,6 +19,11 @@ struct ensemble_survey;
 struct ensemble_survey *ensemble_survey_begin(struct loop *loop, const struct zk_servers *servers,
 					      struct tls_context *tls, struct client *client,
 					      ensemble_on_result *on_result, void *data);
+/*
+ * Makes a new survey wait up to a second longer for all servers, and warn of each one that is
+ * foreign, silent or not serving.
+ */
+void ensemble_survey_check_listed(struct ensemble_survey *survey);
 void ensemble_survey_cancel(struct ensemble_survey *survey); /* takes NULL */
 
 #endif

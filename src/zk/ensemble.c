@@ -29,8 +29,10 @@ void ensemble_view_init(struct ensemble_view *view)
 void ensemble_view_release(struct ensemble_view *view)
 {
 	free(view->members);
+	free(view->listed_warnings);
 	view->members = NULL;
-	view->member_count = view->joiner_count = 0;
+	view->listed_warnings = NULL;
+	view->member_count = view->joiner_count = view->listed_warning_count = 0;
 }
 
 static struct ensemble_member *add_row(struct ensemble_view *view, int64_t sid, size_t *count)
@@ -271,6 +273,8 @@ void ensemble_view_write(struct buf *buf, const struct ensemble_view *view)
 	jute_write_int(buf, (int32_t)view->joiner_count);
 	for (size_t i = view->member_count; i < ensemble_row_count(view); i++)
 		write_member(buf, &view->members[i], &left_size);
+	if (view->ensemble_id != 0)
+		jute_write_long(buf, (int64_t)view->ensemble_id);
 }
 
 /* ---- reading ---- */
@@ -413,6 +417,8 @@ int ensemble_view_read(struct bytes bytes, struct ensemble_view *ret_view)
 	read_rows(&reader, &view, &view.member_count);
 	if (jute_left(&reader) > 0)
 		read_rows(&reader, &view, &view.joiner_count);
+	if (jute_left(&reader) >= sizeof(view.ensemble_id))
+		view.ensemble_id = (uint64_t)jute_read_long(&reader);
 	if (reader.error) {
 		ensemble_view_release(&view);
 		return -EBADMSG;

@@ -167,7 +167,12 @@ struct ensemble_view {
 	/* A joiner follows the leader, but is not in its configuration. The grade ignores it. */
 	size_t joiner_count;
 	struct ensemble_member *members; /* the members by sid, then the joiners; owned */
-	bool is_unanswered; /* A client sets this if no server answered. It is not encoded. */
+	uint64_t ensemble_id;            /* It is 0 if the server does not serve, or knows none. */
+
+	/* A client sets the remaining fields. They are not encoded. */
+	bool is_unanswered; /* No server answered. */
+	size_t listed_warning_count;
+	struct ensemble_warning *listed_warnings; /* about servers of the connect string; owned */
 };
 
 /* The number of members and joiners; at most ENSEMBLE_MEMBERS_MAX. */
@@ -207,7 +212,7 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *
  *	int "zkfs" | int grade | long since | long self | long leader | long newest | long epoch |
  *	long tolerated | ustring summary | vector<ustring> advice | vector<buffer> members |
- *	vector<buffer> joiners
+ *	vector<buffer> joiners | long ensemble ID
  *
  *	member: long sid | bool voter | int role | int state | int obstacle | long zxid |
  *	        long lag | long contact | ustring address | ustring version |
@@ -217,9 +222,9 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *	         vector<ustring key, ustring value> settings | long data check |
  *	         long bulk capacity | long capacity
  *
- * The view may end before the joiners, a member before its span or its checkup, and a checkup after
- * its settings or its data check. A checkup is left out if all of them together would exceed
- * half of ENSEMBLE_ENCODED_SIZE_MAX.
+ * The view may end before or after the joiners, a member before its span or its checkup, and a
+ * checkup after its settings or its data check. A checkup is left out if all of them together would
+ * exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

@@ -297,6 +297,17 @@ static void write_rows(struct buf *text, const char *name, const struct ensemble
 	buf_append_text(text, end > begin ? "\n  ]" : "]");
 }
 
+static void write_warning(struct buf *text, size_t index, int64_t sid, bool is_current,
+			  const struct ensemble_warning *warning)
+{
+	buf_append_text(text, index > 0 ? ",\n" : "\n");
+	write_number(text, "    {\"member\": ", sid);
+	write_text(text, ", \"kind\": ", warning->kind);
+	buf_printf(text, ", \"current\": %s", is_current ? "true" : "false");
+	write_text(text, ", \"text\": ", warning->text);
+	buf_append_text(text, "}");
+}
+
 static void write_warnings(struct buf *text, const struct ensemble_view *view)
 {
 	struct ensemble_warnings warnings;
@@ -308,15 +319,11 @@ static void write_warnings(struct buf *text, const struct ensemble_view *view)
 		bool is_current = member->checkup.freshness == ENSEMBLE_CURRENT;
 
 		ensemble_get_warnings(view, member, &warnings);
-		for (size_t j = 0; j < warnings.count; j++) {
-			buf_append_text(text, count++ > 0 ? ",\n" : "\n");
-			write_number(text, "    {\"member\": ", member->sid);
-			write_text(text, ", \"kind\": ", warnings.items[j].kind);
-			buf_printf(text, ", \"current\": %s", is_current ? "true" : "false");
-			write_text(text, ", \"text\": ", warnings.items[j].text);
-			buf_append_text(text, "}");
-		}
+		for (size_t j = 0; j < warnings.count; j++)
+			write_warning(text, count++, member->sid, is_current, &warnings.items[j]);
 	}
+	for (size_t i = 0; i < view->listed_warning_count; i++)
+		write_warning(text, count++, ENSEMBLE_NOT_KNOWN, true, &view->listed_warnings[i]);
 	buf_append_text(text, count > 0 ? "\n  ]" : "]");
 }
 

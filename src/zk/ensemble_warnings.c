@@ -71,7 +71,7 @@ void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemb
 size_t ensemble_count_warnings(const struct ensemble_view *view)
 {
 	struct ensemble_warnings warnings;
-	size_t count = 0;
+	size_t count = view->listed_warning_count;
 
 	for (size_t i = 0; i < ensemble_row_count(view); i++) {
 		ensemble_get_warnings(view, &view->members[i], &warnings);
@@ -98,4 +98,6 @@ void ensemble_visit_warnings(const struct ensemble_view *view,
 			visit(data, text);
 		}
 	}
+	for (size_t i = 0; i < view->listed_warning_count; i++)
+		visit(data, view->listed_warnings[i].text);
 }

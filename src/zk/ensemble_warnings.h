@@ -15,7 +15,7 @@ struct ensemble_warnings {
 
 void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemble_member *member,
 			   struct ensemble_warnings *ret_warnings);
-/* Counts the warnings of all members and joiners. */
+/* Counts the warnings of all members, joiners and listed servers. */
 size_t ensemble_count_warnings(const struct ensemble_view *view);
 
 /* Calls visit with each warning as a text that names its server: "Server 3: The disk ...". */
