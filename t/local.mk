@@ -184,6 +184,8 @@ SH_TESTS = \
 	%D%/t4305-stale-nodes.sh \
 	%D%/t4310-old-disk.sh \
 	%D%/t4312-wrong-address.sh \
+	%D%/t4314-duplicate-id.sh \
+	%D%/t4315-duplicate-id-mixed.sh \
 	%D%/t4320-starts.sh \
 	%D%/t4330-growth.sh \
 	%D%/t4340-reconfig.sh \

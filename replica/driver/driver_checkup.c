@@ -144,6 +144,7 @@ static void examine(struct driver_checkup *checkup)
 				 disk_exists_in(driver->log_path, STORE_QUARANTINE_FOLDER);
 	view.has_given_up_data = store_state(driver->store)->standing == ZAB_DAMAGED ||
 				 driver->repair->awaits_leader;
+	peers_duplicates_warn(&driver->peers->duplicates, loop_now_ms(driver->loop), &result);
 	look_at_loopback(checkup, &result);
 	if (driver->peers->move.due_ms != 0)
 		ensemble_add_warning(&result, bytes_of_text("port"),

@@ -223,6 +223,21 @@ static void on_idle(int64_t sid, void *data)
 	driver_pump(driver);
 }
 
+static bool is_foreign(int64_t sid, void *data)
+{
+	const struct driver *driver = data;
+
+	return zab_is_stranger(replica_zab(driver->replica), sid);
+}
+
+static void on_duplicate(int64_t sid, const char *kept, const char *refused, void *data)
+{
+	struct driver *driver = data;
+
+	peers_duplicates_note(&driver->peers->duplicates, sid, kept, refused,
+			      loop_now_ms(driver->loop));
+}
+
 /* ---- events: links ---- */
 
 static void on_link_accepted(zab_link_t link, void *data)
@@ -425,6 +440,11 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		driver_await_drain(driver, action);
 		return true;
 	case ZAB_CLOSE:
+		if (action->member_link != ZAB_LINK_NONE)
+			on_duplicate(action->sid,
+				     peers_links_address(driver->peers->links, action->member_link),
+				     peers_links_address(driver->peers->links, action->link),
+				     driver);
 		if (action->level == LOG_LEVEL_WARN)
 			log_warn("quorum", "%s: %s",
 				 peers_links_address(driver->peers->links, action->link),
@@ -493,6 +513,8 @@ static int open_election(struct driver *driver, const struct peers_places *place
 		.notification = on_notification,
 		.reach = on_reach,
 		.idle = on_idle,
+		.is_foreign = is_foreign,
+		.duplicate = on_duplicate,
 	};
 	const struct config *config = driver->config;
 	const struct peers_election_options options = {

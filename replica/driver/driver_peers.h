@@ -2,6 +2,7 @@
 #define REPLICA_DRIVER_PEERS_H
 
 #include "replica/driver/driver_impl.h"
+#include "replica/peers/peers_duplicates.h"
 #include "replica/peers/peers_election.h"
 #include "replica/peers/peers_links.h"
 
@@ -20,6 +21,7 @@ struct driver_peers {
 	bool is_leader_paused;  /* Nothing is read from the leader for now. */
 	size_t sync_size; /* The leader sent so much in this turn, before this server serves. */
 	struct error copy_warning; /* It has a text while zoo.cfg.members is outdated. */
+	struct peers_duplicates duplicates;
 
 	/* The last move of the election port by a reconfig. */
 	struct {

@@ -28,6 +28,7 @@ msec_t peers_now_ms(const struct peers_election *peers)
 }
 
 static void expire_half_open(struct peers_election *peers);
+static bool admit_newcomer(struct peers_election *peers);
 static void tell_reach(struct peer *peer, enum election_reach reach);
 
 static void on_timer(uv_timer_t *timer)
@@ -36,6 +37,8 @@ static void on_timer(uv_timer_t *timer)
 
 	peers->timer_ms = INT64_MAX;
 	expire_half_open(peers);
+	while (admit_newcomer(peers))
+		;
 	map_for_each (&peers->peers, entry) {
 		struct peer *peer = map_item(entry, struct peer, by_sid);
 
@@ -94,7 +97,7 @@ static struct peer *add_peer(struct peers_election *peers, int64_t sid,
 
 static void free_peer(struct peer *peer)
 {
-	ASSERT(!peer->wire && !peer->dial);
+	ASSERT(!peer->wire && !peer->dial && !peer->newcomer);
 	map_remove(&peer->peers->peers, &peer->by_sid);
 	if (!peer->server)
 		peer->peers->stranger_count--;
@@ -150,6 +153,10 @@ struct wire *wire_new(struct peers_election *peers, struct peer *peer)
 void wire_free(struct wire *wire)
 {
 	leave_half_open(wire);
+	if (wire->newcomer)
+		wire->newcomer->wire = NULL;
+	if (wire->peer && wire->peer->newcomer)
+		peers_wake_at(wire->peers, 0);
 	if (wire->peer && wire->peer->wire == wire)
 		wire->peer->wire = NULL;
 	if (wire->peer && wire->peer->dial == wire)
@@ -258,6 +265,7 @@ static msec_t acknowledge_ms(const struct peers_election *peers)
 
 void peer_adopt(struct peer *peer, struct wire *wire)
 {
+	peer_drop_newcomer(peer, "a newer connection replaces it");
 	if (peer->wire != wire)
 		wire_drop(peer->wire, "a newer connection replaces it");
 	if (peer->dial == wire)
@@ -327,12 +335,44 @@ static bool is_outdated(const struct wire *wire, const struct peer *peer)
 	return peer->wire && peer->wire->number > wire->number;
 }
 
-/* True: the wire is the peer's now. False: it is gone. */
+static void hold_wire(struct newcomer *newcomer, struct wire *wire)
+{
+	leave_half_open(wire);
+	conn_pause(wire->conn);
+	wire->newcomer = newcomer;
+	newcomer->wire = wire;
+}
+
+/* This admits at most one, because the resulting event can change the members. */
+static bool admit_newcomer(struct peers_election *peers)
+{
+	map_for_each (&peers->peers, entry) {
+		struct peer *peer = map_item(entry, struct peer, by_sid);
+		struct newcomer *newcomer = peer->newcomer;
+
+		if (!peer_has_failed_probe(peer))
+			continue;
+		peer->newcomer = NULL;
+		if (newcomer->wire) {
+			newcomer->wire->newcomer = NULL;
+			conn_resume(newcomer->wire->conn);
+			peer_adopt(peer, newcomer->wire);
+		} else if (peer->sid < peers->options.myid) {
+			call_back(peer, &newcomer->initiation);
+		}
+		free(newcomer);
+		return true;
+	}
+	return false;
+}
+
+/* True: the wire is the peer's now. False: it is gone, or waits for a probe. */
 static bool welcome(struct wire *wire, const struct initiation *initiation)
 {
 	struct peers_election *peers = wire->peers;
 	int64_t sid = initiation->sid;
 	struct peer *peer;
+	bool must_wait;
 
 	if (sid == INITIATION_ANONYMOUS)
 		sid = peers->anonymous_next--;
@@ -346,17 +386,22 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 		peer = admit_stranger(wire, sid);
 	if (!peer)
 		return false;
-	if (!is_outdated(wire, peer) && sid > peers->options.myid) {
-		peer_adopt(peer, wire);
-		return true;
-	}
 	if (is_outdated(wire, peer)) {
 		wire_drop(wire, "the peer has a newer connection");
 		return false;
 	}
+	must_wait = peer_begin_probe(peer, wire, initiation);
+	if (sid > peers->options.myid) {
+		if (must_wait)
+			hold_wire(peer->newcomer, wire);
+		else
+			peer_adopt(peer, wire);
+		return !must_wait;
+	}
 	peer->called_with_sasl = wire->had_sasl;
 	wire_drop(wire, "this server has the higher ID and calls back");
-	call_back(peer, initiation);
+	if (!must_wait)
+		call_back(peer, initiation);
 	return false;
 }
 
@@ -429,6 +474,8 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 	if (size - LENGTH_SIZE < length)
 		return 0;
 	frame = bytes_of(data + LENGTH_SIZE, length);
+	if (wire_take_probe(wire, frame))
+		return LENGTH_SIZE + length;
 	if (!is_notification(peers, frame)) {
 		refuse(wire, "server %" PRId64 " sent %u bytes that are not a valid notification",
 		       peer->sid, length);
@@ -472,6 +519,8 @@ static void on_closed(struct conn *conn, int error, void *data)
 
 	if (!peer)
 		caller = find_caller(wire, &initiation);
+	if (caller && peer_begin_probe(caller, wire, &initiation))
+		caller = NULL;
 	log_closed("election", conn_peer(conn), conn_end_reason(conn, error));
 	wire_note_end(wire);
 	wire_free(wire);
@@ -563,6 +612,7 @@ static const struct quorum_server *find_server(const struct peers_election *peer
 
 static void become_stranger(struct peer *peer)
 {
+	peer_drop_newcomer(peer, "its server is no longer a member");
 	set_server(peer, NULL);
 	peer->reach = ELECTION_UNKNOWN;
 	peer->address_at = 0;
@@ -660,6 +710,7 @@ void peers_election_close(struct peers_election *peers)
 	map_for_each (&peers->peers, entry) {
 		struct peer *peer = map_item(entry, struct peer, by_sid);
 
+		peer_drop_newcomer(peer, "this server stops listening");
 		wire_drop(peer->wire, "this server stops listening");
 		wire_drop(peer->dial, "this server stops listening");
 		free_peer(peer);
@@ -709,6 +760,7 @@ void peers_election_check(const struct peers_election *peers)
 		ASSERT(!peer->dial || !peer->dial->is_held || peer->dial->is_check);
 		ASSERT(!peer->has_called || peer->dial);
 		ASSERT(peer->server || peer->wire || peer->dial);
+		ASSERT(peer->server || !peer->newcomer);
 		stranger_count += !peer->server;
 	}
 	ASSERT(stranger_count == peers->stranger_count);

@@ -29,6 +29,8 @@
  *	           a larger one    keep it, in place of any older
  *	           our own         close it: it is a mistake of an operator
  *
+ * An accepted connection has no effect if the older one still answers a probe (peers_probe.c).
+ *
  * Towards each server there is one slot: a newer message replaces one that has
  * not gone yet. On a new connection with an empty slot the last message goes
  * again. While the slot is full and nobody is connected, it is dialed, again
@@ -69,6 +71,8 @@ enum {
 	PEERS_CHECK_TIMEOUT_MS = 500,
 	PEERS_CHECK_HOLD_MS = 50,
 	PEERS_DOUBT_MS = 10000,
+	/* Refused connections prove a second server only if they are this far apart. */
+	PEERS_LATE_CALL_MS = 1000,
 };
 
 struct peers_election;
@@ -103,6 +107,10 @@ struct peers_election_events {
 	void (*reach)(int64_t sid, enum election_reach reach, void *data);
 	/* The connection is idle, and should get the current vote. Do not set the servers here. */
 	void (*idle)(int64_t sid, void *data);
+	/* Is the server that is connected as sid known to belong to another ensemble? */
+	bool (*is_foreign)(int64_t sid, void *data);
+	/* A second server with a member's ID was refused. The addresses are those of conn_peer. */
+	void (*duplicate)(int64_t sid, const char *kept, const char *refused, void *data);
 };
 
 /*

@@ -7,6 +7,7 @@
  * unknown state (FastLeaderElection.WorkerReceiver), so it gets such a filler.
  */
 #include "replica/peers/peers_impl.h"
+#include "replica/quorum/claim.h"
 #include "replica/quorum/notification.h"
 
 enum { UNKNOWN_STATE = ZAB_OBSERVING + 1, REFUSAL_MS = 1000 };
@@ -39,9 +40,11 @@ static void send_filler(struct wire *wire)
 void wire_note_frame(struct wire *wire, struct bytes frame)
 {
 	struct notification notification;
+	struct claim claim;
 
 	if (notification_read(frame, &notification) < 0)
 		return;
+	wire->answers_probes = claim_read(notification.rest, &claim) && claim.process_id != 0;
 	if (bytes_size(notification.rest) > 0 || wire->peer->refuses_fillers)
 		wire->keepalive = KEEPALIVE_VOTE;
 	else if (notification.version == NOTIFICATION_VERSION)

@@ -13,11 +13,12 @@
 #include "src/io/conn.h"
 
 /*
- * What peers_election.c, peers_dial.c and peers_idle.c share. Nobody else includes this.
+ * Only peers_election.c, peers_dial.c, peers_idle.c and peers_probe.c include this.
  *
  * A wire is one TCP connection, and belongs to
  *
  *	nobody yet	accepted, on `half_open` until its initiation is there, and SASL is over
+ *	a newcomer	accepted, and not read while the peer's wire is probed
  *	a peer's dial	being connected, or a check (peers_dial.c)
  *	a peer's wire	the connection that notifications go over
  *
@@ -41,6 +42,22 @@ struct wire {
 	enum { KEEPALIVE_NONE, KEEPALIVE_VOTE, KEEPALIVE_FILLER } keepalive;
 	msec_t sent_ms;         /* The wire counts as idle since this time. */
 	msec_t first_filler_ms; /* It is 0 until a filler is sent. */
+
+	/* These fields belong to peers_probe.c. */
+	struct newcomer *newcomer; /* It owns this wire; or NULL. */
+	bool answers_probes;
+	msec_t first_refused_ms; /* Both are 0 until this wire has kept a newcomer out. */
+	msec_t refused_ms;
+};
+
+/* A newcomer has connected with the ID of a peer that has a wire. */
+struct newcomer {
+	struct wire *wire; /* It is NULL if the newcomer wants to be called back, or has left. */
+	struct initiation initiation;
+	char address[CONN_ADDRESS_SIZE];
+	int64_t token;
+	msec_t due_ms;
+	bool is_last_look;
 };
 
 struct peer {
@@ -51,6 +68,7 @@ struct peer {
 	struct peers_names *names;          /* of server */
 	struct wire *wire;
 	struct wire *dial;
+	struct newcomer *newcomer; /* the latest one, or NULL */
 	/* Where it asked to be called back; a configured one's is forgotten after the call. */
 	struct initiation_address called[INITIATION_ADDRESSES_MAX];
 	size_t called_count;
@@ -112,11 +130,22 @@ void peer_forget_if_stranger(struct peer *peer);
 
 /* ---- peers_idle.c ---- */
 
-/* These two learn which keepalive the peer accepts. */
+/* These two learn which keepalive the peer accepts, and whether it answers probes. */
 void wire_note_frame(struct wire *wire, struct bytes frame);
 void wire_note_end(const struct wire *wire);
 /* Send a keepalive if one is due, and set the timer for the next one. */
 void peer_keep_alive(struct peer *peer);
+
+/* ---- peers_probe.c ---- */
+
+/* True: the peer's wire is being probed, and peer->newcomer describes the accepted wire. */
+bool peer_begin_probe(struct peer *peer, const struct wire *wire,
+		      const struct initiation *initiation);
+/* False: the frame is neither a probe nor an answer. */
+bool wire_take_probe(struct wire *wire, struct bytes frame);
+/* Return whether a newcomer may now replace the peer's wire. If it must wait, set the timer. */
+bool peer_has_failed_probe(struct peer *peer);
+void peer_drop_newcomer(struct peer *peer, const char *why);
 
 /* ---- peers_dial.c ---- */
 

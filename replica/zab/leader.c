@@ -140,7 +140,7 @@ static void send_leaderinfo(struct zab *zab, struct learner *learner)
 	learner->phase = LEARNER_PROMISING;
 }
 
-/* A server has one link: its newest. */
+/* A server has one link. zab/duplicate.h says when a newer one may replace it. */
 static void drop_older(struct zab *zab, const struct learner *learner)
 {
 	leader_for_each(zab, other) if (other != learner && other->sid == learner->sid)
@@ -202,7 +202,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
 			    "its acceptedEpoch %u leaves no further epoch",
 			    learner->accepted_epoch);
-	} else {
+	} else if (!duplicate_begin_probe(zab, learner)) {
 		drop_older(zab, learner);
 		learner->phase = LEARNER_INFORMED;
 		view_note_info(zab, learner, info.version);
@@ -284,28 +284,34 @@ static void take_or_hold_info(struct zab *zab, struct learner *learner,
 	if (held->data) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN, "unexpected %s",
 			    zab_packet_name(packet->type));
-	} else if (lacks_vote(zab, packet)) {
+		return;
+	}
+	if (!lacks_vote(zab, packet)) {
+		take_info(zab, learner, packet);
+		follow_up_info(zab, learner);
+	}
+	if (learner->phase == LEARNER_CONNECTED) {
 		held->data = blob_new(packet->data);
 		held->packet = zab_plain(packet->type, packet->zxid);
 		held->packet.data = blob_bytes(held->data);
 		held->until_ms = zab->now_ms + zab->config.tick_ms;
-	} else {
-		take_info(zab, learner, packet);
-		follow_up_info(zab, learner);
 	}
 }
 
 /* A refusal is not urgent, so it has no timer and comes with the leader's next event. */
-static bool take_held_info(struct zab *zab)
+bool leader_take_held_info(struct zab *zab)
 {
 	leader_for_each(zab, learner)
 	{
 		struct held_info *held = &learner->held;
 
-		if (!held->data || (zab->now_ms < held->until_ms && lacks_vote(zab, &held->packet)))
+		if (!held->data || duplicate_is_waiting(zab, learner) ||
+		    (zab->now_ms < held->until_ms && lacks_vote(zab, &held->packet)))
 			continue;
 		take_info(zab, learner, &held->packet);
 		follow_up_info(zab, learner);
+		if (duplicate_is_waiting(zab, learner))
+			continue;
 		blob_unref(held->data);
 		*held = (struct held_info){0};
 		return true;
@@ -723,7 +729,7 @@ bool leader_advance(struct zab *zab)
 {
 	struct lead *lead = &zab->lead;
 
-	if (take_held_info(zab) || is_deserted(zab))
+	if (is_deserted(zab))
 		return true;
 	switch (lead->phase) {
 	case LEAD_DISCOVERY:

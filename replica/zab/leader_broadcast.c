@@ -377,8 +377,10 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 		return;
 	case ZAB_PING:
 	case ZAB_HEARTBEAT:
-		if (packet->type == ZAB_PING)
+		if (packet->type == ZAB_PING) {
 			leader_sync_take_ping(zab, learner, packet->zxid);
+			duplicate_take_ping(zab, learner, packet->zxid);
+		}
 		if (is_synced)
 			leader_take_report(zab, learner, packet);
 		return;
@@ -493,6 +495,7 @@ void leader_tick(struct zab *zab)
 
 	leader_for_each(zab, learner)
 	{
+		duplicate_tick(zab, learner);
 		if (zab->now_ms >= learner->deadline_ms)
 			leader_drop(zab, learner, LOG_LEVEL_WARN, "has been silent for too long");
 		else if (learner->watched != 0 && zab->now_ms >= learner->watched_until_ms)
@@ -544,6 +547,8 @@ msec_t leader_next_tick_ms(const struct zab *zab)
 	leader_for_each(zab, learner)
 	{
 		next = earlier(next, learner->deadline_ms);
+		if (duplicate_is_waiting(zab, learner))
+			next = earlier(next, learner->probe.due_ms);
 		if (learner->watched != 0)
 			next = earlier(next, learner->watched_until_ms);
 	}

@@ -7,6 +7,7 @@ zab_sources = \
 	%D%/delivery.c %D%/delivery.h \
 	%D%/destination.c %D%/destination.h \
 	%D%/digests.c %D%/digests.h \
+	%D%/duplicate.c %D%/duplicate.h \
 	%D%/election.c %D%/election.h \
 	%D%/election_check.c \
 	%D%/election_votes.c %D%/election_votes.h \

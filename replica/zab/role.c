@@ -299,6 +299,7 @@ void zab_settle(struct zab *zab)
 			again = look(zab);
 		else
 			again = hear_oldest_held(zab) ||
+				(zab_has_learners(zab) && leader_take_held_info(zab)) ||
 				(zab->state == ZAB_LEADING && leader_advance(zab));
 	}
 	if (zab->is_dead)

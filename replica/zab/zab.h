@@ -400,6 +400,7 @@ enum zab_action_type {
 struct zab_action {
 	enum zab_action_type type;
 	zab_link_t link;
+	zab_link_t member_link; /* CLOSE: if set, link is a duplicate of server sid at this link. */
 	int64_t sid;
 	bool is_master;  /* LISTEN, CONNECT, ROLE */
 	bool is_doubted; /* NOTIFY: the connection to sid may lead to another ensemble. */
@@ -478,6 +479,8 @@ bool zab_is_synced_quorum(const struct zab *zab, const struct members *members);
  * the first. */
 bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_status *ret_status);
 
+/* Whether sid was last seen with data that keeps it out. */
+bool zab_is_stranger(const struct zab *zab, int64_t sid);
 /* Whether this is an observer that follows a follower which has not shown to be a zkfsd. */
 bool zab_has_foreign_master(const struct zab *zab);
 

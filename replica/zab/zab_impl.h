@@ -6,6 +6,7 @@
 #include "replica/zab/delivery.h"
 #include "replica/zab/destination.h"
 #include "replica/zab/digests.h"
+#include "replica/zab/duplicate.h"
 #include "replica/zab/handover.h"
 #include "replica/zab/heartbeat.h"
 #include "replica/zab/mutation.h"
@@ -25,6 +26,7 @@
  *	reconfig.c           configurations that change
  *	strangers.c          servers whose disks are of another ensemble
  *	destination.c        links that lead to another ensemble
+ *	duplicate.c          two learners with one ID
  *	waiting.c            why an election does not end
  *	leader.c             a leader until its epoch is established
  *	leader_catch_up.c    how it brings a learner to its own state
@@ -91,7 +93,7 @@ struct feed {
 	msec_t gain_due_ms;
 };
 
-/* The first packet of an older learner waits here for that learner's vote (zab/destination.h). */
+/* A learner's first packet waits here for its vote (destination.h) or a probe (duplicate.h). */
 struct held_info {
 	struct blob *data;        /* NULL: no packet waits. */
 	struct zab_packet packet; /* It points into data. */
@@ -125,6 +127,7 @@ struct learner {
 	bool awaits_snapshot; /* LEARNER_PROMISED: this server withholds its tree */
 	struct zab_progress progress;
 	struct held_info held;
+	struct duplicate_probe probe;
 	struct feed feed;
 	struct heartbeat_peer heartbeat;
 };
@@ -500,8 +503,6 @@ void zab_forget_held_of(struct zab *zab, int64_t sid);
 
 /* Return the value of the line server.SID, for messages. */
 const char *zab_line_of(const struct zab *zab, int64_t sid);
-/* Whether sid was last seen with data that keeps it out. */
-bool zab_is_stranger(const struct zab *zab, int64_t sid);
 /* What this server says of its disk to sid; the bytes go behind a notification. */
 void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf);
 /* election_judge_fn: says so, once, where it has another history. */
@@ -546,6 +547,8 @@ struct learner *leader_find_server(const struct zab *zab, int64_t sid);
 void leader_begin(struct zab *zab);
 /* Take the next step that is possible; false if there is none. */
 bool leader_advance(struct zab *zab);
+/* Handle one first packet that need not wait any longer; false if there is none. */
+bool leader_take_held_info(struct zab *zab);
 /* Closes all links and frees all learners. */
 void leader_end(struct zab *zab);
 void leader_sweep(struct zab *zab);

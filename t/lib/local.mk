@@ -4,6 +4,7 @@ EXTRA_DIST += \
 	%D%/browser.py \
 	%D%/budget.sh \
 	%D%/clickhouse.py \
+	%D%/clone.sh \
 	%D%/cluster.py \
 	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \

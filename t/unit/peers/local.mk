@@ -3,6 +3,7 @@ unit_tests += \
 	%D%/test-links \
 	%D%/test-peers \
 	%D%/test-peers-messages \
+	%D%/test-peers-probe \
 	%D%/test-peers-reach \
 	%D%/test-peers-strangers
 

@@ -48,6 +48,17 @@ static void note_reach(int64_t sid, enum election_reach reach, void *data)
 	f->unreachable_count += reach == ELECTION_UNREACHABLE;
 }
 
+static bool is_foreign(int64_t sid, void *data)
+{
+	return ((struct fixture *)data)->is_foreign;
+}
+
+static void note_duplicate(int64_t sid, const char *kept, const char *refused, void *data)
+{
+	assert_string_not_equal(kept, refused);
+	((struct fixture *)data)->duplicate_count++;
+}
+
 int at(int64_t sid)
 {
 	int i = 0;
@@ -100,6 +111,8 @@ void start(struct fixture *f)
 	static const struct peers_election_events events = {
 		.notification = note_notification,
 		.reach = note_reach,
+		.is_foreign = is_foreign,
+		.duplicate = note_duplicate,
 	};
 	struct peers_places places;
 	struct peers_election_options options = {

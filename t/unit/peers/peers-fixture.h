@@ -26,6 +26,8 @@ struct fixture {
 	enum election_reach reach;
 	size_t reach_count;
 	size_t unreachable_count; /* of these */
+	size_t duplicate_count;
+	bool is_foreign; /* All peers belong to another ensemble. */
 };
 
 /* *state is a struct fixture whose server has not started. */

@@ -9,6 +9,7 @@ unit_tests += \
 	%D%/test-zab-codecs \
 	%D%/test-zab-deposed \
 	%D%/test-zab-digests \
+	%D%/test-zab-duplicate \
 	%D%/test-zab-handover-steps \
 	%D%/test-zab-heartbeat \
 	%D%/test-zab-leader \
@@ -27,6 +28,7 @@ t_unit_zab_test_zab_learner_SOURCES = %D%/test-zab-learner.c $(zab_order)
 zab_peers = %D%/zab-peers.c %D%/zab-peers.h $(zab_order)
 t_unit_zab_test_zab_deposed_SOURCES = %D%/test-zab-deposed.c $(zab_peers)
 t_unit_zab_test_zab_digests_SOURCES = %D%/test-zab-digests.c $(zab_peers)
+t_unit_zab_test_zab_duplicate_SOURCES = %D%/test-zab-duplicate.c $(zab_peers)
 t_unit_zab_test_zab_handover_steps_SOURCES = %D%/test-zab-handover-steps.c $(zab_peers)
 t_unit_zab_test_zab_heartbeat_SOURCES = %D%/test-zab-heartbeat.c $(zab_peers)
 t_unit_zab_test_zab_suspect_SOURCES = %D%/test-zab-suspect.c $(zab_peers)

@@ -15,6 +15,7 @@ enum {
 
 struct sent {
 	size_t count;
+	zxid_t zxid;
 	size_t size;
 	uint8_t data[DATA_SIZE_MAX];
 };
@@ -64,6 +65,7 @@ static void receive(const struct zab_action *action)
 	assert_true(zab_packet_read(action->bytes, DATA_SIZE_MAX, &packet) > 0);
 	sent = sent_to(action->link, packet.type);
 	sent->count++;
+	sent->zxid = packet.zxid;
 	sent->size = bytes_size(packet.data);
 	if (sent->size > 0)
 		memcpy(sent->data, packet.data.data, sent->size);
@@ -114,6 +116,7 @@ size_t take_sent(int64_t sid, enum zab_packet_type type)
 	struct sent *sent = sent_to(sid, type);
 	size_t count = take_count(&sent->count);
 
+	record.zxid = sent->zxid;
 	record.data = bytes_of(sent->data, sent->size);
 	return count;
 }

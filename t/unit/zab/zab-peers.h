@@ -37,6 +37,7 @@ struct record {
 	zxid_t trunc_floor;      /* The learners announce it. */
 	struct zab_action role;  /* The last ZAB_ROLE. */
 	struct bytes data;       /* The data of the packet that take_sent has found last. */
+	zxid_t zxid;             /* The zxid of that packet. */
 };
 
 extern struct record record;

@@ -1,0 +1,142 @@
+/*
+ * A member that answers a probe keeps its election connection, and so its vote, against a newcomer
+ * with its ID (zab/duplicate.h). The probe and its answer are frames that are no notifications:
+ *
+ *	int "zkp?" or "zkp!" | long sender | long receiver | long token
+ *
+ * Only a peer whose claim has a process ID gets a probe. The answer repeats the token. It is sent
+ * only if both IDs are right, so a connection that an outdated address has misdirected is replaced.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "replica/peers/peers_impl.h"
+#include "replica/zab/duplicate.h"
+#include "src/base/mem.h"
+#include "src/zk/jute.h"
+
+enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021 };
+
+static void send_probe(struct wire *wire, int32_t kind, int64_t token)
+{
+	size_t begin = conn_frame_begin(wire->conn);
+	struct buf *output = conn_output(wire->conn);
+
+	jute_write_int(output, kind);
+	jute_write_long(output, wire->peers->options.myid);
+	jute_write_long(output, wire->peer->sid);
+	jute_write_long(output, token);
+	conn_frame_end(wire->conn, begin);
+	conn_flush(wire->conn);
+}
+
+/* A member's own calls can arrive after its connection, but they don't keep coming. */
+static bool has_duplicate(const struct wire *wire)
+{
+	return wire->refused_ms - wire->first_refused_ms >= PEERS_LATE_CALL_MS &&
+	       peers_now_ms(wire->peers) - wire->refused_ms < DUPLICATE_MEMORY_MS;
+}
+
+static void set_deadline(struct peer *peer)
+{
+	struct peers_election *peers = peer->peers;
+	msec_t wait_ms = has_duplicate(peer->wire) ? peers->options.initiation_timeout_ms
+						   : DUPLICATE_PROBE_MS;
+
+	peer->newcomer->is_last_look = false;
+	peer->newcomer->due_ms = peers_now_ms(peers) + wait_ms;
+	peers_wake_at(peers, peer->newcomer->due_ms);
+}
+
+/* A server of another ensemble must not keep the real member out. */
+static bool may_keep_wire(const struct peer *peer)
+{
+	const struct peers_election *peers = peer->peers;
+
+	return peer->server && peer->wire && peer->wire->answers_probes &&
+	       !peers->events.is_foreign(peer->sid, peers->data);
+}
+
+bool peer_begin_probe(struct peer *peer, const struct wire *wire,
+		      const struct initiation *initiation)
+{
+	struct newcomer *newcomer = peer->newcomer;
+
+	if (!may_keep_wire(peer))
+		return false;
+	if (!newcomer) {
+		newcomer = peer->newcomer = mem_zalloc(sizeof(*newcomer));
+		set_deadline(peer);
+	}
+	wire_drop(newcomer->wire, "a newer connection replaces it");
+	newcomer->initiation = *initiation;
+	newcomer->token = (int64_t)wire->number;
+	(void)snprintf(newcomer->address, sizeof(newcomer->address), "%s",
+		       conn_peer(wire->conn)); /* it fits */
+	send_probe(peer->wire, QUESTION, newcomer->token);
+	return true;
+}
+
+void peer_drop_newcomer(struct peer *peer, const char *why)
+{
+	if (peer->newcomer)
+		wire_drop(peer->newcomer->wire, why);
+	free(peer->newcomer);
+	peer->newcomer = NULL;
+}
+
+static void refuse_newcomer(struct peer *peer)
+{
+	struct peers_election *peers = peer->peers;
+	struct wire *wire = peer->wire;
+
+	wire->refused_ms = peers_now_ms(peers);
+	if (wire->first_refused_ms == 0)
+		wire->first_refused_ms = wire->refused_ms;
+	if (has_duplicate(wire))
+		peers->events.duplicate(peer->sid, conn_peer(wire->conn), peer->newcomer->address,
+					peers->data);
+	peer_drop_newcomer(peer, "another server with its ID still answers");
+}
+
+bool wire_take_probe(struct wire *wire, struct bytes frame)
+{
+	struct peer *peer = wire->peer;
+	int64_t sender, receiver, token;
+	struct jute_reader reader;
+	int32_t kind;
+
+	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));
+	kind = jute_read_int(&reader);
+	sender = jute_read_long(&reader);
+	receiver = jute_read_long(&reader);
+	token = jute_read_long(&reader);
+	if (reader.error || (kind != QUESTION && kind != ANSWER))
+		return false;
+	if (wire != peer->wire || sender != peer->sid || receiver != wire->peers->options.myid)
+		return true;
+	if (kind == QUESTION)
+		send_probe(wire, ANSWER, token);
+	else if (peer->newcomer && token == peer->newcomer->token)
+		refuse_newcomer(peer);
+	else if (peer->newcomer)
+		set_deadline(peer); /* The answer to the latest probe may follow. */
+	return true;
+}
+
+bool peer_has_failed_probe(struct peer *peer)
+{
+	struct newcomer *newcomer = peer->newcomer;
+	msec_t now_ms = peers_now_ms(peer->peers);
+
+	if (!newcomer)
+		return false;
+	if (!peer->wire || (now_ms >= newcomer->due_ms && newcomer->is_last_look))
+		return true;
+	if (now_ms >= newcomer->due_ms) {
+		newcomer->is_last_look = true;
+		newcomer->due_ms = now_ms + DUPLICATE_LAST_LOOK_MS;
+	}
+	peers_wake_at(peer->peers, newcomer->due_ms);
+	return false;
+}

@@ -1,0 +1,219 @@
+/* Two servers with one ID connect to the election port (replica/peers/peers_probe.c). */
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "replica/peers/peers_duplicates.h"
+#include "replica/quorum/claim.h"
+#include "replica/zab/duplicate.h"
+#include "src/base/endian.h"
+#include "t/unit/lib/cmocka.h"
+#include "t/unit/lib/raw-socket.h"
+#include "t/unit/peers/peers-fixture.h"
+
+enum { SID = 7, PROBE_SIZE = 28 };
+
+static int connect_peer(struct fixture *f)
+{
+	int fd = peer_connects(f);
+
+	peer_initiates(fd, SID, 1);
+	return fd;
+}
+
+/* The server starts, and the member connects and votes. */
+static int begin(struct fixture *f, uint64_t process_id)
+{
+	const struct notification vote = {.version = NOTIFICATION_VERSION,
+					  .config = bytes_of_text("")};
+	const struct claim claim = {.version = bytes_of_text("test"), .process_id = process_id};
+	struct buf buf;
+	int fd;
+
+	start(f);
+	fd = connect_peer(f);
+	buf_init(&buf, 4096);
+	put_u32(&buf, 0);
+	notification_write(&buf, &vote);
+	claim_write(&buf, &claim);
+	endian_put_u32(buf.data, (uint32_t)buf.size - 4);
+	raw_send(fd, buf.data, buf.size);
+	buf_release(&buf);
+	turn_until(f, f->frame_count == 1);
+	buf_reset(&f->seen);
+	return fd;
+}
+
+static int connect_second(struct fixture *f)
+{
+	int fd = connect_peer(f);
+
+	peer_sends_frame(fd, "second");
+	return fd;
+}
+
+static void send_probe(int fd, const char *kind, int64_t sender, int64_t receiver, uint64_t token)
+{
+	struct buf buf;
+
+	buf_init(&buf, 64);
+	put_u32(&buf, PROBE_SIZE);
+	buf_append_text(&buf, kind);
+	put_u64(&buf, (uint64_t)sender);
+	put_u64(&buf, (uint64_t)receiver);
+	put_u64(&buf, token);
+	raw_send(fd, buf.data, buf.size);
+	buf_release(&buf);
+}
+
+/* Returns the token. */
+static uint64_t expect_probe(struct fixture *f, int fd, const char *kind)
+{
+	uint8_t got[4 + PROBE_SIZE];
+
+	turn_until(f, recv(fd, got, sizeof(got), 0) == sizeof(got));
+	assert_memory_equal(got + 4, kind, 4);
+	assert_int_equal(endian_get_u64(got + 8), MYID);
+	assert_int_equal(endian_get_u64(got + 16), SID);
+	return endian_get_u64(got + 24);
+}
+
+static void refuse_second(struct fixture *f, int member, msec_t pause_ms)
+{
+	int second = connect_second(f);
+	uint64_t token = expect_probe(f, member, "zkp?");
+	msec_t end_ms = loop_now_ms(&f->loop) + pause_ms;
+
+	turn_until(f, loop_now_ms(&f->loop) >= end_ms);
+	send_probe(member, "zkp!", SID, MYID, token);
+	peer_sees_the_end(f, second);
+	assert_int_equal(f->frame_count, 1);
+}
+
+static void expect_replaced(struct fixture *f, int member, int second)
+{
+	turn_until(f, saw(f, "7:second|"));
+	peer_sees_the_end(f, member);
+	close(second);
+}
+
+static void a_second_server_that_keeps_coming_is_reported_and_waits_longer(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), second;
+
+	refuse_second(f, member, 0);
+	assert_int_equal(f->duplicate_count, 0);
+	turn_until(f, (refuse_second(f, member, 20), f->duplicate_count > 0));
+	refuse_second(f, member, 2 * (msec_t)DUPLICATE_PROBE_MS);
+	/* The end of the member's connection ends even the long wait. */
+	second = connect_second(f);
+	expect_probe(f, member, "zkp?");
+	close(member);
+	turn_until(f, saw(f, "7:second|"));
+	close(second);
+}
+
+static void the_answer_to_an_earlier_probe_proves_nothing(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), earlier = connect_peer(f);
+	uint64_t token = expect_probe(f, member, "zkp?");
+	int second = connect_second(f);
+
+	expect_probe(f, member, "zkp?");
+	send_probe(member, "zkp!", SID, MYID, token);
+	peer_sees_the_end(f, earlier);
+	expect_replaced(f, member, second);
+}
+
+static void a_stalled_server_reads_before_it_decides(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), second = connect_second(f);
+
+	send_probe(member, "zkp!", SID, MYID, expect_probe(f, member, "zkp?"));
+	uv_sleep(2 * DUPLICATE_PROBE_MS); /* This is the stall. */
+	peer_sees_the_end(f, second);
+	close(member);
+}
+
+static void an_older_server_gets_no_probe(void **state)
+{
+	int member = begin(*state, 0);
+
+	expect_replaced(*state, member, connect_second(*state));
+}
+
+static void a_foreign_server_gets_no_probe(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1);
+
+	f->is_foreign = true;
+	expect_replaced(f, member, connect_second(f));
+}
+
+static void only_a_probe_with_the_right_ids_is_answered(void **state)
+{
+	int member = begin(*state, 1);
+
+	send_probe(member, "zkp!", SID, MYID, 1);
+	send_probe(member, "zkp?", 9, MYID, 2);
+	send_probe(member, "zkp?", SID, 1, 3);
+	send_probe(member, "zkp?", SID, MYID, 4);
+	assert_int_equal(expect_probe(*state, member, "zkp!"), 4);
+	close(member);
+}
+
+static void a_member_can_be_removed_during_a_probe(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), second = connect_second(f);
+
+	expect_probe(f, member, "zkp?");
+	peers_election_set_servers(f->peers, f->servers, 2);
+	peer_sees_the_end(f, second);
+	close(member);
+}
+
+static void the_server_can_stop_during_a_probe(void **state)
+{
+	int member = begin(*state, 1), second = connect_second(*state);
+
+	expect_probe(*state, member, "zkp?");
+	close(second);
+	close(member);
+}
+
+static void warnings_are_limited_and_expire(void **state)
+{
+	struct peers_duplicates duplicates = {0};
+	struct ensemble_checkup early = {0}, late = {0};
+
+	for (int64_t sid = 0; sid <= PEERS_DUPLICATES_MAX; sid++)
+		peers_duplicates_note(&duplicates, sid, "/a:1", "/b:2", 0);
+	peers_duplicates_note(&duplicates, 1, "/a:1", "/c:3", 1);
+	peers_duplicates_warn(&duplicates, 1, &early);
+	assert_int_equal(early.warning_count, PEERS_DUPLICATES_MAX);
+	peers_duplicates_warn(&duplicates, DUPLICATE_MEMORY_MS, &late);
+	assert_int_equal(late.warning_count, 1);
+	assert_non_null(strstr(late.warnings[0].text, "ID 1: a:1 is connected, and c:3 was"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_second_server_that_keeps_coming_is_reported_and_waits_longer),
+		TEST(the_answer_to_an_earlier_probe_proves_nothing),
+		TEST(a_stalled_server_reads_before_it_decides),
+		TEST(an_older_server_gets_no_probe),
+		TEST(a_foreign_server_gets_no_probe),
+		TEST(only_a_probe_with_the_right_ids_is_answered),
+		TEST(a_member_can_be_removed_during_a_probe),
+		TEST(the_server_can_stop_during_a_probe),
+		TEST(warnings_are_limited_and_expire),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
