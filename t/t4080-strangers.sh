@@ -110,13 +110,17 @@ test_expect_success 'election port: votes of a stranger count for nothing, howev
 '
 
 test_expect_success 'election port: a member with a newer configuration is told to the operator' '
-	peer zk1 election <<-\END &&
-		# As server 3, whose connection this one replaces until it comes again.
+	paused=${followers##* } &&
+	silence "$(cat $paused/pid)" &&
+	peer zk1 election "$(cat $paused/data/myid)" <<-\END &&
+		# This connection replaces that of the paused follower, which answers no probe.
 		config = b"server.1=127.0.0.1:1:2:participant\nversion=7fffffffffffffff"
 		with dial() as s:
-		    s.sendall(initiation(3) + string(notification(config=config)))
+		    s.sendall(initiation(int(args[0])) + string(notification(config=config)))
 		    wait_for("the warning", lambda: "newer configuration than ours" in logged())
 	END
+	kill -s CONT "$(cat $paused/pid)" &&
+	wait_for_modes $all &&
 	nobody_noticed
 '
 

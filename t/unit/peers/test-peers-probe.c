@@ -127,6 +127,22 @@ static void the_answer_to_an_earlier_probe_proves_nothing(void **state)
 	expect_replaced(f, member, second);
 }
 
+static void a_member_that_still_answers_earlier_probes_gets_more_time(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), second = connect_second(f);
+	uint64_t token = expect_probe(f, member, "zkp?");
+
+	for (int i = 0; i < 8; i++) {
+		msec_t end_ms = loop_now_ms(&f->loop) + DUPLICATE_PROBE_MS / 4;
+
+		send_probe(member, "zkp!", SID, MYID, token - 1);
+		turn_until(f, loop_now_ms(&f->loop) >= end_ms);
+	}
+	assert_int_equal(f->frame_count, 1);
+	expect_replaced(f, member, second);
+}
+
 static void a_stalled_server_reads_before_it_decides(void **state)
 {
 	struct fixture *f = *state;
@@ -206,6 +222,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_second_server_that_keeps_coming_is_reported_and_waits_longer),
 		TEST(the_answer_to_an_earlier_probe_proves_nothing),
+		TEST(a_member_that_still_answers_earlier_probes_gets_more_time),
 		TEST(a_stalled_server_reads_before_it_decides),
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
