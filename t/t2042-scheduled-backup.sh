@@ -61,6 +61,22 @@ test_expect_success 'a failure changes nothing' - <<\EOT
 	changes_nothing "is damaged" PATH="$PWD/damaging:$PATH"
 EOT
 
+is_overdue () {
+	zkcli -server "$server_addr" status | grep "backup is overdue"
+}
+
+test_expect_success 'with a schedule, the server warns until a backup succeeds' - <<\EOT
+	due=server/data/backup-due && test ! -e $due &&
+	changes_nothing "must be a number" ZKFS_BACKUP_DUE_HOURS=1d &&
+	changes_nothing "another backup" ZKFS_BACKUP_DUE_HOURS=2 flock b &&
+	touch -cd "121 minutes ago" $due && wait_for 20 is_overdue &&
+	touch -cd "119 minutes ago" $due && wait_for 20 "! is_overdue" &&
+	changes_nothing "another backup" ZKFS_BACKUP_DUE_HOURS=1 flock b && wait_for 20 is_overdue &&
+	backup ZKFS_BACKUP_DIR=elsewhere && wait_for 20 "! is_overdue" &&
+	touch -cd "61 minutes ago" $due && wait_for 20 is_overdue &&
+	changes_nothing "another backup" ZKFS_BACKUP_DUE_HOURS=0 flock b && wait_for 20 "! is_overdue"
+EOT
+
 test_expect_success 'a server that has lost its data displaces no backup' - <<\EOT
 	stop_server server && rm -r server/data/* && start_zkfsd server &&
 	changes_nothing "the server is empty" &&
@@ -83,6 +99,45 @@ test_expect_success ROOT "root's backups belong to the server's user" - <<\EOT
 	ZKFS_BACKUP_CONFIG=$public/zoo.cfg ZKFS_BACKUP_DIR=$public/deep/b "$public/zkfs-backup" &&
 	test -d "$public/deep/b/latest" &&
 	test_equal "" "$(find "$public/deep/b" "$public/data" ! -user nobody)"
+EOT
+
+free_kib () {
+	df -k --output=avail small | tail -n 1
+}
+
+# leave_free KIB
+leave_free () {
+	rm -f small/filler && fallocate -l $(($(free_kib) - $1))K small/filler
+}
+
+# The reserve of this disk is 8 MiB, and a backup has 3 MiB.
+test_expect_success ROOT,MOUNT_NAMESPACE "old backups make way for a new one on the server's disk" - <<\EOT
+	mkdir small && mount -t tmpfs -o size=64m none small && ln -sfn small/b b &&
+	start_zkfsd server &&
+	greedy "$server_port" <<-\END &&
+	import os
+	Session().do(*[create(b"/%d" % at, os.urandom(MB)) for at in range(3)])
+	END
+	stop_server server && zkfsd --backup small/data server/zoo.cfg &&
+	printf '%s\n' "dataDir=$PWD/small/data" clientPort=0 >small.cfg &&
+	export ZKFS_BACKUP_CONFIG=small.cfg ZKFS_BACKUP_DIR=small/b ZKFS_BACKUP_KEEP=7 &&
+	backup && first=$(readlink b/latest) && backup && second=$(readlink b/latest) &&
+	leave_free 20000 && backup && test -d "b/$first" &&
+	leave_free 19000 && backup 2>err && test_grep "$first early" err &&
+	test ! -e "b/$first" && test -d "b/$second" && test "$(free_kib)" -ge 16384
+EOT
+
+test_expect_success ROOT,MOUNT_NAMESPACE 'no backup is removed in vain, or if it may be the last good one' - <<\EOT
+	leave_free 10000 && changes_nothing "space that the server needs" &&
+	printf '%s\n' "dataDir=$PWD/server/data" "dataLogDir=$PWD/small/data" clientPort=0 >log.cfg &&
+	leave_free 1000 && changes_nothing "space that the server needs" ZKFS_BACKUP_CONFIG=log.cfg &&
+	truncate -s 100 b/latest/zkfs-1/state.db &&
+	leave_free 19000 && changes_nothing "could not be verified"
+EOT
+
+test_expect_success ROOT,MOUNT_NAMESPACE 'backups may fill a disk that the server does not use' - <<\EOT
+	leave_free 8000 && backup ZKFS_BACKUP_CONFIG=server/zoo.cfg && test -d "b/$second" &&
+	umount small
 EOT
 
 test_done

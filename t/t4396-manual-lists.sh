@@ -37,6 +37,7 @@ test_expect_success OPENSSL 'a leader that exports every metric' '
 		client.portUnification=true $(tls_lines) &&
 	for at in $members
 	do
+		echo 36 >"$at/data/backup-due" &&
 		free_port && echo "$ret_port" >"$at/http_port" &&
 		printf "%s\n" admin.enableServer=true "admin.serverPort=$ret_port" >>"$at/zoo.cfg" ||
 			return 1

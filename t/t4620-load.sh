@@ -154,6 +154,22 @@ test_expect_success PROMETHEUS 'damage, a repair and an overdue data check raise
 	promtool test rules damage.yml
 EOT
 
+test_expect_success PROMETHEUS 'an overdue backup raises an alert' - <<\EOT
+	cat >backup.yml <<-END &&
+		rule_files: ["$srcdir/scripts/monitoring/alerts.yml"]
+		tests:
+		  - interval: 1m
+		    input_series:
+		      - {series: 'zkfs_backup_due_timestamp_seconds{instance="late"}', values: 60x130}
+		      - {series: 'zkfs_backup_due_timestamp_seconds{instance="caught up"}', values: 60x60 99999x70}
+		    promql_expr_test:
+		      - expr: count by (instance) (ALERTS{alertname="ZkfsBackupOverdue",alertstate="firing"})
+		        eval_time: 125m
+		        exp_samples: [{labels: '{instance="late"}', value: 1}]
+	END
+	promtool test rules backup.yml
+EOT
+
 # history_series JOB INSTANCE SPAN GAP TRUNCATED: an hour of metrics, with a retention of one day.
 history_series () {
 	for metric in "span_seconds $3" "gap_seconds $4x60" "truncated $5x60" "retain_seconds 86400x60"

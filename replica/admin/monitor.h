@@ -97,6 +97,7 @@ struct monitor {
 	struct monitor_disk disks[MONITOR_DISK_COUNT];
 	struct monitor_history history;
 	struct monitor_data_check data_check;
+	int64_t backup_due_s; /* A backup is overdue after this Unix time; 0 without a schedule. */
 	const struct tree *tree; /* NULL while it serves nobody */
 	struct monitor_process process;
 	bool hides_process; /* from Prometheus (metricsProvider.exportJvmInfo) */

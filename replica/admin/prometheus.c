@@ -372,6 +372,9 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 	write_certificates(monitor, &output);
 	write_disks(monitor->disks, &output);
 	write_data_check(&output, &monitor->data_check);
+	if (monitor->backup_due_s != 0)
+		write_gauge(&output, "zkfs_backup_due_timestamp_seconds",
+			    "When the next scheduled backup is overdue.", monitor->backup_due_s);
 	if (monitor->history.is_on)
 		write_history(&output, &monitor->history);
 	if (monitor->ensemble)

@@ -69,6 +69,17 @@ static void look_at_disk(const struct warnings *warnings)
 		    (long long)slowest_ms);
 }
 
+static void look_at_backup(const struct warnings *warnings)
+{
+	int64_t due_s = warnings->view->monitor.backup_due_s;
+
+	if (due_s != 0 && warnings->view->wall_ms / 1000 > due_s)
+		say(warnings, "backup",
+		    "A scheduled backup is overdue. Check zkfs-backup.timer and journalctl -u "
+		    "zkfs-backup. If you have changed or ended the schedule, see "
+		    "ZKFS_BACKUP_DUE_HOURS in zkfs-backup(8).");
+}
+
 static void look_at_process(const struct warnings *warnings)
 {
 	const struct monitor *monitor = &warnings->view->monitor;
@@ -186,6 +197,7 @@ void warnings_find(const struct admin_view *view, struct ensemble_checkup *check
 	look_at_process(&warnings);
 	look_at_certificates(&warnings);
 	look_at_sizes(&warnings);
+	look_at_backup(&warnings);
 }
 
 void warnings_find_remarks(const struct admin_view *view, struct ensemble_checkup *checkup)

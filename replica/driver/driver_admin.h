@@ -15,6 +15,7 @@ struct driver_admin {
 	struct trend trend;
 	uv_timer_t clock;       /* of the trend and the events */
 	uint64_t expired_count; /* METRIC_SESSIONS_EXPIRED, as far as the events have it */
+	int64_t backup_due_s;   /* The checkup reads it for struct monitor. */
 	char hostname[256];
 	char *file_text; /* zoo.cfg at the start, without its secrets */
 };

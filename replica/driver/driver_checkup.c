@@ -1,6 +1,7 @@
 /* The server examines itself regularly, and the view carries the result (zk/ensemble.h). */
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
@@ -130,6 +131,23 @@ static void look_at_loopback(struct driver_checkup *checkup, struct ensemble_che
 	free(warning);
 }
 
+/* zkfs-backup(8) writes a number of hours to this file, and touches it after each backup. */
+static int64_t read_backup_due_s(const char *data_dir)
+{
+	char *path = mem_printf("%s/backup-due", data_dir);
+	char *text = NULL;
+	struct stat file;
+	int64_t hours = 0;
+	size_t size;
+
+	if (stat(path, &file) == 0 && S_ISREG(file.st_mode) &&
+	    disk_read_file(path, sizeof("99999\n"), &text, &size) == 0)
+		hours = strtol(text, NULL, 10);
+	free(text);
+	free(path);
+	return hours > 0 ? file.st_mtime + hours * 3600 : 0;
+}
+
 static void examine(struct driver_checkup *checkup)
 {
 	struct ensemble_checkup result = {.freshness = ENSEMBLE_CURRENT};
@@ -138,6 +156,7 @@ static void examine(struct driver_checkup *checkup)
 	struct admin_view view;
 
 	driver_look_for_room(driver);
+	driver->admin->backup_due_s = read_backup_due_s(driver->config->data_dir);
 	driver_look(driver, &(struct driver_sight){0}, &view);
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
 	view.has_damaged_files = disk_exists_in(driver->data_path, STORE_QUARANTINE_FOLDER) ||

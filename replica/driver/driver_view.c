@@ -198,6 +198,7 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 		(struct monitor_disk){"log", driver->room->log.size, driver->room->log.free_size};
 	view->monitor.history = driver_monitor_history(driver);
 	view->monitor.data_check = look_at_data_check(driver);
+	view->monitor.backup_due_s = driver->admin->backup_due_s;
 	view->monitor.hides_process = !driver->config->http.has_process_metrics;
 	view->monitor.process.started_wall_ms = msec_wall() - view->monitor.uptime_ms;
 	set_settings(driver, &view->settings);

@@ -114,6 +114,15 @@ groups:
           summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days."
           description: "Replace the key store."
 
+      # After a long shutdown, the timer may take an hour to catch up.
+      - alert: ZkfsBackupOverdue
+        expr: zkfs_backup_due_timestamp_seconds < time()
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled backup of {{ $labels.instance }} is overdue."
+          description: "Check zkfs-backup.timer, and read journalctl -u zkfs-backup."
+
       - alert: ZkfsLimitReached
         expr: increase(limit_refusals{job="zkfs"}[5m]) > 0
         for: 15m
