@@ -47,6 +47,17 @@ test_expect_success "an existing zoo.cfg stays, and another server's volume is r
 	test_fails_with 'myid says 7' enter ZOO_MY_ID=2 true
 EOT
 
+test_expect_success "other images' variables for security and members get a warning" - <<\EOT
+	for name in ZOO_ENABLE_AUTH ZOO_TLS_CLIENT_ENABLE ZOO_SERVER_PASSWORDS ZOOKEEPER_SERVERS \
+		ZOOKEEPER_SECURE_CLIENT_PORT KAFKA_OPTS
+	do
+		enter $name=hunter2 true 2>err && test_grep "$name has no effect" err &&
+		! grep "warning.*hunter2" err || return 1
+	done &&
+	enter ZOO_ENABLE_AUTH=no ZOOKEEPER_SERVICE_PORT_TLS=2281 ZOOKEEPER_TLS_PORT=tcp://a:1 true 2>err &&
+	! grep warning err
+EOT
+
 test_expect_success 'an ID is never guessed, and bad values are named' - <<\EOT
 	start_over &&
 	test_fails_with 'set ZOO_MY_ID' enter 'ZOO_SERVERS=server.1=a.test:1:2 server.2=b.test:1:2' true &&

@@ -56,6 +56,10 @@
 	{.name = text, .kind = CONFIG_ABSENT, .reading = how, .is_system = true, .value = values, \
 	 .instead = what}
 #define REFUSED(text) {.name = text, .kind = CONFIG_REFUSED, .is_system = true}
+#define PLAIN_METRICS \
+	"the metrics port has no TLS; remove metricsProvider.className, and use /metrics with " \
+	"admin.forceHttps=true"
+#define JAVA_TLS "TLS follows only the keys ssl.* and OpenSSL's configuration"
 
 enum { PORT_MAX = 65535, TICKS_MAX = 1000000 };
 
@@ -96,6 +100,8 @@ static const struct config_key keys[] = {
 	 FIELD(http.has_process_metrics)},
 	{.name = "metricsProvider.exportNamespaces", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
 	 FIELD(http.has_namespace_metrics)},
+	ABSENT("metricsProvider.httpsPort", "", PLAIN_METRICS),
+	ABSENT("metricsProvider.ssl.*", "", PLAIN_METRICS),
 	IGNORED("metricsProvider.*"),
 	IGNORED("autopurge.snapRetainCount"),
 	IGNORED("autopurge.purgeInterval"),
@@ -186,7 +192,9 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("kerberos.removeRealmFromPrincipal", principals_without_realm, CONFIG_IF_TRUE),
 	FIXED("security.auth_to_local", CONFIG_AS_IT_IS, "DEFAULT"),
 	SYSTEM_TEXT("X509AuthenticationProvider.superUser", x509_super_user),
-	IGNORED("IPAuthenticationProvider.usexforwardedfor"),
+	ABSENT_BOOLEAN("IPAuthenticationProvider.usexforwardedfor", CONFIG_IF_TRUE, "false",
+		       "ACLs never use the address in X-Forwarded-For"),
+	ABSENT("java.security.policy", "", "there is no security manager; see runAs"),
 	IGNORED("requireKerberosConfig"),
 	IGNORED("kerberos.*"),
 	IGNORED("sasl.*"),
@@ -199,14 +207,18 @@ static const struct config_key keys[] = {
 	ABSENT_BOOLEAN("ssl.quorum.allowReverseDnsLookup", CONFIG_IF_TRUE, "false",
 		       "a server's certificate is checked against its address and the server lines, and its names are resolved"),
 	FIXED("ssl.authProvider", CONFIG_AS_IT_IS, "x509"),
-	IGNORED("ssl.quorum.authProvider"),
+	ABSENT("ssl.quorum.authProvider", "x509", "the trust store decides which servers may join"),
 	SYSTEM_BOOLEAN("client.portUnification", client_port_unification, CONFIG_IF_TRUE),
 	SYSTEM_BOOLEAN("client.certReload", client_tls.renews, CONFIG_IF_TRUE),
 	ABSENT("netty.server.outstandingHandshake.limit", "-1 250 256",
 	       "a port has at most 256 TLS handshakes at once"),
 	IGNORED("client.*"),
 	IGNORED("clientCnxnSocket"),
-	IGNORED("fips-mode"),
+	ABSENT_BOOLEAN("fips-mode", CONFIG_IF_TRUE, "false", "DIGEST-MD5 stays allowed"),
+	ABSENT("java.security.properties", "", JAVA_TLS),
+	ABSENT("javax.net.ssl.*", "", JAVA_TLS),
+	ABSENT("jdk.tls.*", "", JAVA_TLS),
+	ABSENT("com.sun.net.ssl.checkRevocation", "false", "use ssl.crl or ssl.ocsp"),
 
 	/* ... the disk: this store has its own ways */
 	SYSTEM_BOOLEAN("datadir.autocreate", data_dir_autocreate, CONFIG_IF_TRUE),
@@ -275,6 +287,10 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("admin.restore.enabled", http.takes_snapshots, CONFIG_IF_TRUE),
 	SYSTEM_NUMBER("admin.rateLimiterIntervalInMS", http.snapshot_interval_ms, 0, INT_MAX),
 	ABSENT("admin.*", "", NULL),
+	ABSENT("audit.impl.class",
+	       "org.apache.zookeeper.audit.Slf4jAuditLogger "
+	       "org.apache.zookeeper.audit.Log4jAuditLogger",
+	       "only the built-in audit log is written"),
 	IGNORED("audit.*"),
 	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitor over HTTP, or with the four-letter word mntr"),
 	IGNORED("nio.*"),

@@ -215,6 +215,32 @@ static void what_is_switched_off_in_vain_is_named(void **state)
 		   "keeps its data on disk");
 }
 
+static void missing_security_is_named(void **state)
+{
+	static const char *const texts[] = {
+		MINIMAL "metricsProvider.httpsPort=7443",
+		MINIMAL "metricsProvider.ssl.keyStore.password=secret",
+		MINIMAL "fips-mode=true",
+		MINIMAL "audit.impl.class=org.example.Audit",
+		MINIMAL "ssl.quorum.authProvider=own",
+		MINIMAL "IPAuthenticationProvider.usexforwardedfor=true",
+		MINIMAL "jdk.tls.server.protocols=TLSv1.3",
+		MINIMAL "javax.net.ssl.trustStorePassword=secret",
+	};
+	struct config config;
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		assert_int_equal(parse(&config, texts[i]), 0);
+		assert_int_equal(config.warning_count, 1);
+		assert_non_null(strstr(config.warnings[0], "has no effect in this version"));
+		assert_null(strstr(config.warnings[0], "secret"));
+		config_release(&config);
+	}
+	expect_one("fips-mode", "false", NULL);
+	expect_one("audit.impl.class", "org.apache.zookeeper.audit.Slf4jAuditLogger", NULL);
+	expect_one("metricsProvider.numWorkerThreads", "2", NULL);
+}
+
 static void unknown_words_of_the_whitelist_are_named(void **state)
 {
 	struct config config;
@@ -656,6 +682,7 @@ int main(void)
 		cmocka_unit_test(system_properties_are_on_by_true_alone),
 		cmocka_unit_test(what_the_server_does_anyway_gets_no_warning),
 		cmocka_unit_test(what_is_switched_off_in_vain_is_named),
+		cmocka_unit_test(missing_security_is_named),
 		cmocka_unit_test(unknown_words_of_the_whitelist_are_named),
 		cmocka_unit_test(quotes_and_comments_in_a_value_are_named),
 		cmocka_unit_test(more_warnings_than_fit_are_told_of),
