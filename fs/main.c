@@ -5,6 +5,7 @@
  * no loop and no /dev/fuse that it could inherit.
  */
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -79,6 +80,9 @@ static int run(const struct fs_options *options)
 	log_signals_ignore();
 	log_set_level(options->log_level);
 	report_init(&report, !options->foreground);
+	/* A node in the background has no terminal to lose, and its ensemble needs its server. */
+	if (!options->foreground) /* The call cannot fail. */
+		(void)signal(SIGHUP, options->source_kind == FS_SOURCE_CONFIG ? SIG_IGN : SIG_DFL);
 	if (options->inotify)
 		(void)notifier_start(
 			&notifier); /* if it fails, .zkfs/status says that inotify is off */

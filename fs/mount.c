@@ -603,7 +603,7 @@ static void on_log_level(void *data)
 static void watch_signals(struct mount *mount)
 {
 	static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
-	bool ignores_hangup = mount->parts->options->foreground && inherited_ignores_hangup();
+	bool ignores_hangup = inherited_ignores_hangup(); /* main.c may have changed that. */
 
 	mount->log_signals = (struct log_signals){.on_change = on_log_level, .data = mount};
 	log_signals_watch(&mount->log_signals, &mount->loop);

@@ -122,6 +122,14 @@ test_expect_success 'under nohup, a mount in the foreground survives its termina
 	echo value >m/after-hangup
 '
 
+test_expect_success 'in the background, SIGHUP ends a plain mount, but no process of a node' '
+	afresh && as_caller nohup zkfs $server_addr ../m &&
+	kill -s HUP "$(mount_pid m)" && wait_for 20 "! is_mounted m" &&
+	afresh && as_caller zkfs ../node/zoo.cfg ../m &&
+	kill -s HUP $(mount_pids m) &&
+	survives_a_restart && status_of m replica_last_exit | grep "signal 9"
+'
+
 test_expect_success OPENSSL 'a descriptor that the configuration names stays open' '
 	make_authority && make_certificate server && free_port &&
 	afresh secureClientPort=$ret_port ssl.keyStore.location=/dev/fd/7 ssl.clientAuth=none &&

@@ -397,6 +397,9 @@ static int start(struct command_line *options)
 	int status;
 
 	inherited_repair_daemon();
+	/* The server of a mount has no terminal, and ends with that mount. */
+	if (options->mount.fd)
+		(void)signal(SIGHUP, SIG_IGN); /* It cannot fail. */
 	log_signals_ignore();
 	log_set_level(options->log_level);
 	if (options->logs_json)
