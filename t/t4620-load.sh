@@ -100,6 +100,7 @@ EOT
 
 test_expect_success PROMETHEUS 'promtool accepts the rules, and every panel has data' - <<\EOT
 	promtool check rules --lint-fatal "$shipped/alerts.yml" &&
+	echo 36 >1/data/backup-due &&
 	mkdir prometheus && free_port && prometheus=$ret_port &&
 	cat >prometheus/config.yml <<-END &&
 		global: {scrape_interval: 500ms, evaluation_interval: 500ms}
