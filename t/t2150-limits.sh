@@ -57,7 +57,7 @@ one=request_throttle_max_requests=1
 
 # The columns are the limit, the setup, its settings, and the line in the log.
 cat >table <<END
-descriptors|standalone||WARN.* $peer: refused: .* only 108 clients .LimitNOFILE
+descriptors|standalone||WARN.* $peer: refused: .* only 120 clients .LimitNOFILE
 idle_connections|standalone||WARN.* $peer: closed: .* only 136 connections .LimitNOFILE
 connections|standalone|maxCnxns=3|WARN.* $peer: refused: .* 3 connections .maxCnxns
 host_connections|standalone|maxClientCnxns=3|WARN.* $peer: refused: .* 3 connections .maxClientCnxns

@@ -66,7 +66,7 @@ is_full () {
 # then the member is not full, and on a slow machine it lags.
 fill () {
 	cp "$1/port" "$1/same_port" &&
-	crowd session 700 "$1/same_port" &&
+	crowd session 800 "$1/same_port" &&
 	wait_for 60 "is_full $1 && zkcli_at $1 status"
 }
 
@@ -165,7 +165,7 @@ do
 		fill $leading &&
 		crowd silent 400 $leading/quorum_port $leading/election_port &&
 		answers_operator $leading &&
-		test "$(metric_of $leading open_file_descriptor_count)" -lt 820 &&
+		test "$(metric_of $leading open_file_descriptor_count)" -lt 923 &&
 		stop_server $other &&
 		cp $other/log earlier.log &&
 		launch $other prlimit --nofile=1024 "$builddir/zkfsd" -f $other/zoo.cfg &&
@@ -187,6 +187,38 @@ do
 		stop_ensemble
 	'
 done
+
+test_expect_success 'sessions borrow the descriptors that HTTP does not use, and return them' - <<\EOT
+	free_port && http_port=$ret_port &&
+	prepare_server single maxSessionTimeout=600000 admin.enableServer=true \
+		admin.serverPort=$http_port admin.idleTimeout=600000 &&
+	launch single prlimit --nofile=1024 "$builddir/zkfsd" -f single/zoo.cfg &&
+	test_when_finished "stop_server single" &&
+	wait_until_it_serves &&
+	greedy "$server_port" "$http_port" <<-\END
+	import contextlib, http.client
+	def limit(visitor):
+	    visitor.request("GET", "/metrics?name[]=client_descriptors_limit")
+	    return float(visitor.getresponse().read().split()[-1])
+	def visit(count):
+	    visitors = [http.client.HTTPConnection("127.0.0.1", int(args[0])) for _ in range(count)]
+	    with contextlib.suppress(OSError):
+	        return all(map(limit, 2 * visitors)) and visitors
+	def fill():
+	    with contextlib.suppress(EOFError, OSError):
+	        while True:
+	            sessions.append(Session(timeout_ms=600000))
+	    return len(sessions)
+	sessions, visitors = [], visit(28)
+	assert (fill(), limit(visitors[0])) == (834, 826), len(sessions)
+	del visitors[1:]
+	wait_until(lambda: limit(visitors[0]) == 846)
+	assert fill() == 854, len(sessions)
+	assert visit(8) and not visit(9)
+	del sessions[700:]
+	wait_until(lambda: visit(28))
+	END
+EOT
 
 test_expect_success 'idle HTTPS connections do not end a paused snapshot download' '
 	free_port && https_port=$ret_port &&

@@ -21,6 +21,8 @@ enum {
 	HTTP_PORT_SHARE = 12,
 	SESSIONLESS_SHARE = 16,
 	SESSIONLESS_COUNT_MAX = 1024,
+	/* Sessions may use all but such a part of the latter. */
+	SESSIONLESS_KEPT_SHARE = 4,
 	LOCAL_COUNT = 8,
 	OWN_COUNT = 4,
 	CLIENT_COUNT_MIN = 8,
@@ -66,13 +68,15 @@ struct descriptors descriptors_plan(const struct config *config, size_t member_c
 	int http_port_count = config->http.is_enabled + config_has_metrics_port(config);
 	int64_t rest = limit - count_own_files(config, member_count, unknown) -
 		       http_port_count * http - sessionless - LOCAL_COUNT - OWN_COUNT;
-	size_t clients = (size_t)number_max(rest, CLIENT_COUNT_MIN);
+	size_t sockets = (size_t)(number_max(rest, CLIENT_COUNT_MIN) + sessionless);
+	size_t clients = (size_t)number_max(
+		rest + sessionless - sessionless / SESSIONLESS_KEPT_SHARE, CLIENT_COUNT_MIN);
 
 	return (struct descriptors){
 		.limit = (size_t)limit,
 		.http_max = (size_t)http,
 		.unknown_peers_max = (size_t)unknown,
-		.sockets_max = clients + LOCAL_COUNT + OWN_COUNT + (size_t)sessionless,
+		.sockets_max = sockets + LOCAL_COUNT + OWN_COUNT,
 		.clients_max = clients,
 		.local_clients_max = clients + LOCAL_COUNT,
 		.own_clients_max = clients + LOCAL_COUNT + OWN_COUNT,

@@ -9,7 +9,8 @@
 /*
  * The budget of file descriptors. The store, the history, the other members and the HTTP ports get
  * their reserves first, and the client ports get the rest of RLIMIT_NOFILE. Sessions may not use
- * all of that rest, so that a full server still answers four-letter words.
+ * all of that rest, so that a full server still answers four-letter words. The client ports can
+ * also borrow idle descriptors from the HTTP ports (http_lend), which these numbers do not include.
  */
 struct descriptors {
 	size_t limit;             /* It is the present RLIMIT_NOFILE. */

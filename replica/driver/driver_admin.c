@@ -16,6 +16,7 @@
 #include "replica/driver/descriptors.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_past.h"
+#include "replica/driver/driver_ports.h"
 #include "replica/driver/driver_store.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/system/process.h"
@@ -314,6 +315,8 @@ void driver_open_admin(struct driver *driver)
 		driver->admin->metrics =
 			open_port(driver, "metrics (metricsProvider.httpPort)",
 				  config->metrics_address, config->metrics_port, &metrics_events);
+	driver->ports->lenders[0] = driver->admin->http;
+	driver->ports->lenders[1] = driver->admin->metrics;
 }
 
 void driver_update_admin(struct driver *driver)
@@ -328,6 +331,7 @@ void driver_close_admin(struct driver *driver)
 	if (!driver->admin)
 		return;
 	transfer_stop(driver->admin->transfer, driver->admin->http);
+	driver->ports->lenders[0] = driver->ports->lenders[1] = NULL;
 	http_close(driver->admin->http);
 	http_close(driver->admin->metrics);
 	transfer_free(driver->admin->transfer);

@@ -6,6 +6,7 @@
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_repair.h"
@@ -191,6 +192,7 @@ static void on_timer(uv_timer_t *timer)
 	is_scanning = scan_for_a_slice(checkup, now_ms);
 	if (now_ms >= checkup->due_ms) {
 		checkup->due_ms = now_ms + INTERVAL_MS;
+		driver_return_descriptors(checkup->driver);
 		examine(checkup);
 	}
 	(void)uv_timer_start(timer, on_timer,

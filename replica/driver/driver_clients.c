@@ -14,8 +14,10 @@
 #include "replica/driver/driver_store.h"
 #include "replica/driver/driver_turn.h"
 #include "replica/driver/driver_words.h"
+#include "replica/http/http.h"
 #include "replica/tree/request.h"
 #include "src/base/log.h"
+#include "src/base/number.h"
 #include "src/io/address.h"
 
 enum { REFUSED_LOG_INTERVAL_MS = 1000 };
@@ -224,13 +226,37 @@ static void on_input_kept(struct conn *conn, void *data)
 	driver_pump(driver);
 }
 
-/* The limit on open files and the number of members can change while the server runs. */
+/* Replaces the loan from the HTTP ports, and returns its size. */
+static size_t borrow(struct driver *driver, size_t wanted_count)
+{
+	size_t count = http_lend(driver->ports->lenders[0], wanted_count);
+
+	return count + http_lend(driver->ports->lenders[1], wanted_count - count);
+}
+
+/*
+ * The limit on open files and the number of members can change while the server runs. The loan
+ * covers the open sockets and one more session.
+ */
 static struct descriptors update_budget(struct driver *driver)
 {
 	struct descriptors plan = descriptors_plan(driver->config, driver->servers.count);
+	struct conn_pool *pool = &driver->ports->pool;
+	int64_t missing = number_max((int64_t)pool->kept_count + 1 - (int64_t)plan.clients_max,
+				     (int64_t)pool->count - (int64_t)plan.sockets_max);
+	size_t loan = plan.is_short ? 0 : borrow(driver, (size_t)number_max(missing, 0));
 
-	driver->ports->pool.count_max = plan.sockets_max;
+	plan.sockets_max += loan;
+	plan.clients_max += loan;
+	plan.local_clients_max += loan;
+	plan.own_clients_max += loan;
+	pool->count_max = plan.sockets_max;
 	return plan;
+}
+
+void driver_return_descriptors(struct driver *driver)
+{
+	(void)update_budget(driver); /* Nobody is being admitted. */
 }
 
 void driver_budget_descriptors(struct driver *driver)

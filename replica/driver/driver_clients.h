@@ -9,6 +9,8 @@ struct conn_options driver_client_options(const struct driver *driver, bool take
 void driver_accept_client(struct listener *listener, struct conn *conn, void *data);
 /* Call it once at the start. It warns if the limit on open files is too low. */
 void driver_budget_descriptors(struct driver *driver);
+/* Call it every second. The HTTP ports get back the descriptors that clients no longer use. */
+void driver_return_descriptors(struct driver *driver);
 /* Call it once a turn. It closes connections that asked for no session in time. */
 void driver_drop_sessionless(struct driver *driver);
 /* Call it once a turn. It reads again from the clients that were clogged, and runs the jobs. */

@@ -17,6 +17,7 @@ struct driver_ports {
 	msec_t move_due_ms;     /* A failed move of the port is tried again then; else it is 0. */
 	struct clients clients;
 	struct conn_pool pool;   /* It keeps the connections that have requested a session. */
+	struct http *lenders[2]; /* These HTTP ports, which may be NULL, lend descriptors to it. */
 	struct list closing;     /* The replica has yet to learn that these clients are gone. */
 	msec_t refused_ms;       /* A refused connection was last logged at this time. */
 	uint64_t turn;           /* The loop had this turn_count when the waiting jobs last ran. */

@@ -19,6 +19,16 @@ struct word_listing {
 	struct fourletter_listing state;
 };
 
+static size_t count_possible_clients(const struct driver *driver)
+{
+	struct descriptors plan = descriptors_plan(driver->config, driver->servers.count);
+
+	if (plan.is_short)
+		return plan.clients_max;
+	return plan.clients_max + http_lendable_count(driver->ports->lenders[0]) +
+	       http_lendable_count(driver->ports->lenders[1]);
+}
+
 void driver_monitor(const struct driver *driver, struct monitor *monitor)
 {
 	msec_t now_ms = loop_now_ms(driver->loop);
@@ -32,8 +42,7 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.client_memory_size = driver_memory_size(driver),
 		.client_memory_size_max = driver->memory->size_max,
 		.client_descriptor_count = driver->ports->pool.kept_count,
-		.client_descriptor_count_max =
-			descriptors_plan(driver->config, driver->servers.count).clients_max,
+		.client_descriptor_count_max = count_possible_clients(driver),
 		.handshake_count = listener_handshake_count(driver->ports->listener) +
 				   listener_handshake_count(driver->ports->secure_listener),
 		.has_observers = driver->config->observer_master_port > 0,

@@ -172,8 +172,8 @@ static struct MHD_Daemon *start_daemon(struct http *http, int fd)
 	return MHD_start_daemon(
 		MHD_USE_INTERNAL_POLLING_THREAD | MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME |
 			MHD_USE_ERROR_LOG | (fd < 0 ? MHD_USE_NO_LISTEN_SOCKET : 0),
-		0, NULL, NULL, http_on_request, http, MHD_OPTION_EXTERNAL_LOGGER, on_message, http,
-		MHD_OPTION_CONNECTION_LIMIT, http_connections_max(options),
+		0, http_may_accept, http, http_on_request, http, MHD_OPTION_EXTERNAL_LOGGER,
+		on_message, http, MHD_OPTION_CONNECTION_LIMIT, http_connections_max(options),
 		MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HTTP_REQUEST_SIZE_MAX,
 		MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)(options->idle_timeout_ms + 999) / 1000,
 		MHD_OPTION_NOTIFY_COMPLETED, http_on_completed, http, MHD_OPTION_NOTIFY_CONNECTION,

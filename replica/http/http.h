@@ -97,6 +97,14 @@ int http_port(const struct http *http);
 /* How many came without TLS, where it has TLS. Takes NULL. */
 uint64_t http_insecure_count(const struct http *http);
 
+/*
+ * Lends up to count idle descriptors of descriptors_max to the caller, and returns how many. This
+ * replaces the previous loan, and what remains of that is always granted. Both calls take NULL.
+ */
+size_t http_lend(struct http *http, size_t count);
+/* Returns the largest loan that is possible now. A port with TLS lends nothing. */
+size_t http_lendable_count(const struct http *http);
+
 /* Report that the exchange has reached a limit. The thread that has the exchange calls this. */
 void http_report_limit(struct http_exchange *exchange, enum limit limit, uint64_t max);
 

@@ -21,6 +21,16 @@ uint64_t http_insecure_count(const struct http *http)
 	return 0;
 }
 
+size_t http_lend(struct http *http, size_t count)
+{
+	return 0;
+}
+
+size_t http_lendable_count(const struct http *http)
+{
+	return 0;
+}
+
 void http_report_limit(struct http_exchange *exchange, enum limit limit, uint64_t max)
 {
 }

@@ -61,6 +61,8 @@ struct http {
 	int port;
 	char hostname[256];
 	atomic_size_t answers_size; /* that were not read yet */
+	atomic_size_t socket_count; /* The HTTP thread counts all lines here, even ended ones. */
+	atomic_size_t lent_count;   /* The loop sets it in http_lend. */
 
 	/* The HTTP thread's. */
 	struct list lines;
@@ -106,6 +108,9 @@ enum MHD_Result http_reply(struct job *job);
 void http_say(struct admin_answer *answer, int status, const char *text);
 
 /* ---- http_lines.c ---- */
+
+/* This accept policy refuses a connection that would keep a lent descriptor. */
+enum MHD_Result http_may_accept(void *data, const struct sockaddr *address, socklen_t size);
 
 void http_on_connection(void *data, struct MHD_Connection *connection, void **socket_context,
 			enum MHD_ConnectionNotificationCode code);

@@ -6,7 +6,51 @@
 #include "replica/http/http_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/io/address.h"
+
+enum { UNLENT_LINE_COUNT = 8 };
+
+/* The last quarter is for the connections that are arriving or ending. */
+static unsigned lines_max(const struct http *http)
+{
+	return http_connections_max(&http->options) * 3 / 4;
+}
+
+size_t http_lendable_count(const struct http *http)
+{
+	int64_t needed;
+
+	if (!http || http->front)
+		return 0;
+	needed = number_max((int64_t)atomic_load(&http->socket_count), UNLENT_LINE_COUNT);
+	return (size_t)number_max(lines_max(http) - needed,
+				  (int64_t)atomic_load(&http->lent_count));
+}
+
+size_t http_lend(struct http *http, size_t count)
+{
+	count = (size_t)number_min((int64_t)count, (int64_t)http_lendable_count(http));
+	if (http)
+		atomic_store(&http->lent_count, count);
+	return count;
+}
+
+enum MHD_Result http_may_accept(void *data, const struct sockaddr *address, socklen_t size)
+{
+	struct http *http = data;
+	size_t lent_count = atomic_load(&http->lent_count);
+	struct limit_hit hit = {.limit = LIMIT_HTTP_CONNECTIONS,
+				.max = http_connections_max(&http->options) - lent_count};
+	char host[ADDRESS_TEXT_SIZE];
+
+	if (lent_count == 0 || atomic_load(&http->socket_count) < hit.max)
+		return MHD_YES;
+	address_host(address, host);
+	hit.address = bytes_of_text(host);
+	metrics_report_limit(http->options.metrics, &hit);
+	return MHD_NO;
+}
 
 static struct line *find_line(struct MHD_Connection *connection)
 {
@@ -54,8 +98,7 @@ static size_t count_lines_of(const struct http *http, const char *host)
  */
 static void make_room(struct http *http)
 {
-	/* The last quarter is for the connections that are arriving or ending. */
-	unsigned count_max = http_connections_max(&http->options) * 3 / 4;
+	size_t count_max = lines_max(http) - atomic_load(&http->lent_count);
 
 	if (http->line_count <= count_max)
 		return;
@@ -108,12 +151,14 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 			   line->why ? line->why
 				     : "the client is done, or was idle until the timeout");
 		http->line_count -= !line->is_ended;
+		atomic_fetch_sub(&http->socket_count, 1);
 		list_remove(&line->link);
 		free(line);
 		return;
 	}
 	http_front_note_taken(http->front);
 	http->line_count++;
+	atomic_fetch_add(&http->socket_count, 1);
 	line = mem_zalloc(sizeof(*line));
 	line->fd =
 		MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
