@@ -38,6 +38,9 @@ install-backup-service:
 uninstall-backup-service:
 	rm -f '$(DESTDIR)$(unitdir)/zkfs-backup.service'
 
+generatordir = $(prefix)/lib/systemd/system-generators
+dist_generator_SCRIPTS = %D%/zkfs-generator
+
 # The Debian package is built from a release, too.
 EXTRA_DIST += %D%/package \
 	%D%/debian/control \

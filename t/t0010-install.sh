@@ -59,6 +59,7 @@ test_expect_success 'nothing else is installed' - <<\EOT
 	cat installed &&
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
 		-e "^$prefix/share/zkfs/monitoring/" -e "^$prefix/lib/systemd/system/zkfs-backup\." \
+		-e "^$prefix/lib/systemd/system-generators/zkfs-generator$" \
 		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 

@@ -54,6 +54,16 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 
 %postun
 %systemd_postun_with_restart zkfsd.service
+if test "$1" = 0
+then
+	# An installed node has protected its mount point against writes.
+	mount=$(sed -n 's,^exec [^ ]*zkfs .* ,,p' /etc/zkfs/start 2>/dev/null) || :
+	if test -n "$mount" && mount=$(realpath -eq "$mount")
+	then
+		test "$(findmnt -no SOURCE -M "$mount")" != zkfs-is-stopped || umount -l "$mount" || :
+		chattr -i "$mount" 2>/dev/null || :
+	fi
+fi
 
 %files
 %license LICENSE
@@ -64,6 +74,7 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 %{_mandir}/man[1578]/*
 %{_unitdir}/zkfsd.service
 %{_unitdir}/zkfs-backup.*
+%{_prefix}/lib/systemd/system-generators/zkfs-generator
 %dir %{_sysconfdir}/zkfs
 %config(noreplace) %{_sysconfdir}/zkfs/zoo.cfg
 %config %{_sysconfdir}/zkfs/zoo_sample.cfg
