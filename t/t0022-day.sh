@@ -9,26 +9,29 @@ test_description="the README's nodes and the manual's procedures, on four Debian
 test_skip_file_without PACKAGE,DEBOOTSTRAP,FUSE,VETH,BRIDGE,OVERLAY
 
 image=$PWD/image init=/lib/systemd/systemd
-use_release 1.0.0
-old_package=$release_dir.deb
 
 prereq_SYSTEMD () { :; }
 
-build_old_package () {
-	test ! -e "$old_package" && prereq_RELEASED_SOURCE || return 0
-	git clone -q --shared "$srcdir" old &&
-	git -C old checkout -q "$release_commit" &&
-	old/scripts/package >out &&
-	mkdir -p "${old_package%/*}" &&
-	mv "old/$(tail -n 1 out)" "$old_package"
+# add_old_package RELEASE
+add_old_package () {
+	use_release "$1"
+	prereq_RELEASED_SOURCE || return 0
+	if test ! -e "$release_dir.deb"
+	then
+		git clone -q --shared "$srcdir" "$1" &&
+		git -C "$1" checkout -q "$release_commit" &&
+		"$1/scripts/package" >out &&
+		mkdir -p "${release_dir%/*}" &&
+		mv "$1/$(tail -n 1 out)" "$release_dir.deb"
+	fi &&
+	cp "$release_dir.deb" "$image/root/$1.deb"
 }
 
 test_expect_success 'the packages are built, and a Debian system with their dependencies' - <<\EOT
 	build_package &&
-	build_old_package &&
 	debootstrap --variant=minbase --include=systemd,procps,openssl bookworm "$image" >out &&
 	cp "$package" "$image/root" &&
-	{ test ! -e "$old_package" || cp "$old_package" "$image/root/old.deb"; } &&
+	add_old_package 1.0.0 && add_old_package 1.1.0 &&
 	chroot "$image" apt-get -q -y --no-install-recommends satisfy \
 		"$(dpkg-deb -f "$package" Depends), $(dpkg-deb -f "$package" Recommends)" >out &&
 	mkdir cgroup && mount -t cgroup2 none cgroup &&

@@ -16,10 +16,12 @@ prereq_SYSTEMD () {
 	return 1
 }
 
-# The image is this machine, which may have an installation of its own.
+# The image is this machine, which may have an installation of its own. These hosts always have
+# the new programs, so apt has nothing to do.
 provide () {
 	new_host "$1" &&
 	at "$1" rm -rf /etc/zkfs /var/lib/zkfs /zk /backup &&
+	at "$1" ln -sf true /usr/bin/apt &&
 	(cd "$srcdir/scripts" && tar -c zk* -C "$builddir" zkfs zkfsd zkcli) | at "$1" tar -C /usr/bin -x
 }
 

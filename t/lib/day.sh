@@ -3,11 +3,11 @@
 # exactly as printed, while a client writes. t0022 runs it with systemd and the package, and t4391
 # without them. They define:
 #	prereq_SYSTEMD
-#	provide HOST [old]	boot a new host with this release, or with 1.0.0
+#	provide HOST [RELEASE]	boot a new host with this release, or with that one
 #	come_back HOST		what it takes until the node runs after a boot or a crash
 
 page=zkfsd-operations.7
-nodes="zk1 zk2 zk3"
+nodes="zk1 zk2 zk3" secure=--secure
 
 # operate HEADING [NUMBER [HOST]]: runs each command where its prompt says, with HOST for zk1.
 operate () {
@@ -72,7 +72,7 @@ takes_no_plain_text () {
 
 all_is_well () {
 	wait_for 60 status_is_true &&
-	each_node 'has_all_writes $node && takes_no_plain_text $node'
+	each_node 'has_all_writes $node && { test -z "$secure" || takes_no_plain_text $node; }'
 }
 
 mount_says () {
@@ -114,7 +114,7 @@ test_expect_success "the README's three nodes form, and the manual has the same 
 	each_node 'provide $node' &&
 	sed -n '/^Three nodes/,/^Keep/{ s/ *#.*//; s/^   *//p; }' "$srcdir/README" >three &&
 	example "Set up" | tr -d '\t' | test_cmp three - &&
-	admin "$(cat three)" &&
+	admin "exec 2>&1; $(cat three)" >out && ! grep "meant for" out &&
 	admin "zkcli -q create /writes" &&
 	start_writer &&
 	all_is_well
@@ -160,6 +160,65 @@ test_expect_success SYSTEMD 'a daemon moves when its node restarts, and when its
 	test_equal inactive "$(at zk2 systemctl is-active leader)" &&
 	at zk1 "systemctl disable --now leader && rm -r /zk/app" &&
 	all_is_well
+EOT
+
+# install_reader HOST: this service reads /zk once, keeps it open, and is not restarted if it fails.
+install_reader () {
+	at "$1" "echo text >/zk/needed && cat >/etc/systemd/system/reader.service" <<-\END &&
+		[Unit]
+		RequiresMountsFor=/zk
+		[Service]
+		ExecStart=sh -c 'touch /run/started && grep text /zk/needed && exec sleep infinity </zk/needed'
+		ExecStop=cp /zk/needed /run/at-stop
+		[Install]
+		WantedBy=multi-user.target
+	END
+	at "$1" systemctl enable --now reader && reader_runs "$1"
+}
+
+reader_runs () {
+	wait_for 60 "at $1 'cd /proc/\$(systemctl show -p MainPID --value reader) && stat -f fd/0 && grep text fd/0'"
+}
+
+# reader_follows_node HOST
+reader_follows_node () {
+	at "$1" "rm -f /run/started /run/at-stop && zkServer.sh stop && grep text /run/at-stop" &&
+	test_fails_with dependency at "$1" systemctl start reader &&
+	at "$1" "test ! -e /run/started && ! pgrep zkfs && zkServer.sh start" && reader_runs "$1" &&
+	at "$1" systemctl restart zkfs-node && reader_runs "$1" &&
+	at "$1" 'kill -9 "$(cat /run/zkfs-node.pid)"' && reader_runs "$1" &&
+	cut_power "$1" && boot "$1" && reader_runs "$1"
+}
+
+test_expect_success SYSTEMD 'a service that needs /zk runs whenever the node does, also after a boot' - <<\EOT
+	install_reader zk1 && reader_follows_node zk1 &&
+	all_is_well
+EOT
+
+test_expect_success SYSTEMD 'RequiresMountsFor counts in drop-ins and templates, but not for other paths' - <<\EOT
+	at zk1 sh -e >out <<-\END &&
+		cd /run/systemd/system
+		unit () { printf '[Service]\nExecStart=true\n[Unit]\n%b\n' "$2" >"$1.service"; }
+		unit near '#RequiresMountsFor=/zk\nRequiresMountsFor=/zk2 /srv/zk /'
+		unit template@ 'RequiresMountsFor = /var \\\n "/zk/%i"'
+		unit /lib/systemd/system/replaced RequiresMountsFor=/zk
+		unit replaced ''
+		unit extended ''
+		mkdir extended.service.d
+		printf '[Unit]\nRequiresMountsFor=/zk/\n' >extended.service.d/a.conf
+		systemctl daemon-reload
+		for name in near template@a replaced extended
+		do
+			! systemctl show -p Requisite $name | grep -q zkfs-node || echo $name
+		done
+	END
+	test_equal "template@a extended" "$(xargs <out)"
+EOT
+
+test_expect_success 'a node ignores SIGHUP' - <<\EOT
+	at zk2 "pgrep zkfs && pkill -HUP zkfs" >before &&
+	all_is_well &&
+	at zk2 pgrep zkfs | test_cmp before -
 EOT
 
 ask_prometheus () {
@@ -223,6 +282,7 @@ test_expect_success 'after a power cut, one node alone can be read, and then all
 	each_node 'cut_power $node' &&
 	boot zk1 && come_back zk1 &&
 	wait_for 60 "at zk1 ls /zk/writes" &&
+	{ ! prereq_SYSTEMD || reader_runs zk1; } &&
 	test_status 2 at zk1 zkcli status &&
 	boot zk2 && come_back zk2 && boot zk3 && come_back zk3 &&
 	all_is_well
@@ -260,6 +320,14 @@ test_expect_success SYSTEMD 'Back up every day' - <<\EOT
 		at zk2 install -D -m 644 /dev/stdin $drop_ins/soon.conf &&
 	at zk2 "systemctl daemon-reload && systemctl start zkfs-backup.timer" &&
 	wait_for 60 "at zk2 zkfsd --verify /var/backups/zkfs/latest"
+EOT
+
+test_expect_success SYSTEMD 'status shows an overdue backup, but only where the timer is enabled' - <<\EOT
+	at zk3 "systemctl start zkfs-backup && test ! -e /var/lib/zkfs/backup-due" &&
+	at zk1 "touch -cd '37 hours ago' /var/lib/zkfs/backup-due" &&
+	wait_for 30 'admin "zkcli status" | grep "Server 1.*backup is overdue"' &&
+	at zk1 zkfs-backup &&
+	wait_for 30 'status_is_true && ! grep overdue status'
 EOT
 
 test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
@@ -367,7 +435,13 @@ test_expect_success 'a mount point that cannot be made immutable refuses writes 
 	at zk4 "rm -r /zk && ln -sf false /usr/bin/chattr && zkfs-init alone zk4 && zkfs-install alone/zk4" &&
 	at zk4 "echo kept >/zk/file && zkServer.sh stop" &&
 	refuses_writes zk4 &&
-	at zk4 "zkServer.sh start && grep kept /zk/file && zkfs-install --remove && test ! -e /zk"
+	at zk4 "zkServer.sh start && grep kept /zk/file" &&
+	if prereq_SYSTEMD
+	then
+		install_reader zk4 && reader_follows_node zk4 &&
+		at zk4 "dpkg --purge zkfs && rmdir /zk && dpkg -i zkfs_*.deb && zkfs-install --repair"
+	fi &&
+	at zk4 "zkfs-install --remove && test ! -e /zk"
 EOT
 
 test_expect_success 'zkfs-install takes a byte-order mark, refuses UTF-16, and removes a node with a bad line' - <<\EOT
@@ -486,7 +560,66 @@ test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
 	test_equal 2 "$(admin "zkcli -q config" | grep -c ^server)"
 EOT
 
-use_release 1.0.0
+# start_over [RELEASE]: new hosts, and the folders of that release's zkfs-init.
+start_over () {
+	{ test ! -e writing || stop_writer; } &&
+	nodes="zk1 zk2 zk3" zkcli_options= &&
+	rm -rf ensemble acknowledged && cut_power zk4 &&
+	each_node "provide \$node ${1-}" &&
+	if test $# = 0
+	then
+		cat "$srcdir/scripts/zkfs-init"
+	else
+		git -C "$srcdir" show "$release_commit:scripts/zkfs-init"
+	fi >init &&
+	sh init $secure --target /srv ensemble zk1 zk2 zk3
+}
+
+begin_writing () {
+	wait_for 60 status_is_true &&
+	admin "zkcli -q $zkcli_options create /writes" &&
+	start_writer &&
+	all_is_well
+}
+
+# install_folder FOLDER HOST
+install_folder () {
+	admin "scp -rp $1 root@$2: && ssh root@$2 zkfs-install $1 2>&1" >out
+}
+
+test_expect_success 'swapped folders get a warning, whose advice repairs the ensemble' - <<\EOT
+	secure= && start_over &&
+	install_folder zk1 zk1 && ! grep warning out &&
+	install_folder zk2 zk3 && test_grep "meant for zk2, .* this host, zk3" out &&
+	install_folder zk3 zk2 && test_grep "meant for zk3, .* this host, zk2" out &&
+	{ admin "zkcli status" >status || :; } && cat status &&
+	grep -E '^(!|Status: (not serving|degraded))' status &&
+	undo="$(sed -n "s/.*wrong folder, run '\(.*\)'.*/\1/p" out) && mv /var/lib/zkfs aside" &&
+	at zk2 "$undo" && at zk3 "$undo" &&
+	install_folder zk2 zk2 && install_folder zk3 zk3 &&
+	begin_writing
+EOT
+
+test_expect_success "another ensemble's folder does not redirect a node's zkcli" - <<\EOT
+	at zk1 "zkfs-init other zk1 zk4 zk3 && zkfs-install other/zk1 2>&1" >out &&
+	test_grep "another ensemble: its server 2 is zk4, not zk2" out &&
+	test_status 1 at zk1 grep zk4 /etc/zkfs/client.properties &&
+	at zk1 "zkfs-init grown zk1 zk2 zk3 zk4 && zkfs-install grown/zk1 && grep zk4 /etc/zkfs/client.properties"
+EOT
+
+test_expect_success 'a host is recognized by its address too' - <<\EOT
+	provide zk4 &&
+	at zk4 "zkfs-init own 192.0.2.4 && zkfs-install own/192.0.2.4 2>&1" >out && ! grep warning out &&
+	provide zk4 &&
+	at zk4 "zkfs-init near 192.0.2.40 && zkfs-install near/192.0.2.40 2>&1" >out &&
+	test_grep "meant for 192.0.2.40" out
+EOT
+
+test_expect_success 'on the wrong host, --remove does not advise removing the real voter' - <<\EOT
+	printf 'server.%s:2888:3888:participant\n' 1=192.0.2.40 2=192.0.2.41 |
+		at zk4 "cat >/var/lib/zkfs/zoo.cfg.dynamic.1" &&
+	test_fails_with "seems to be another host" at zk4 zkfs-install --remove
+EOT
 
 start_in_place () {
 	admin "scp -rp $1 root@$1:/srv/" &&
@@ -498,20 +631,17 @@ start_in_place () {
 	fi
 }
 
-test_expect_success RELEASED_SOURCE 'the folders of 1.0.0 run in place' - <<\EOT
-	nodes="zk1 zk2 zk3" &&
-	rm -r ensemble acknowledged &&
-	each_node 'provide $node old' &&
-	git -C "$srcdir" show "$release_commit:scripts/zkfs-init" >old-init &&
-	sh old-init --secure --target /srv ensemble zk1 zk2 zk3 &&
+run_in_place () {
+	start_over 1.0.0 &&
 	each_node 'echo quorumListenOnAllIPs=true >>ensemble/$node/zoo.cfg && start_in_place $node' &&
-	sed "s,/srv/,," ensemble/zk1/client.properties >old.properties &&
-	zkcli_options="-client-configuration ../old.properties -server zk1:2281,zk2:2281,zk3:2281" &&
-	wait_for 60 status_is_true &&
-	admin "zkcli -q $zkcli_options create /writes" &&
-	start_writer &&
-	all_is_well
-EOT
+	zkcli_options="-server zk1,zk2,zk3" &&
+	if test -n "$secure"
+	then
+		sed "s,/srv/,," ensemble/zk1/client.properties >old.properties &&
+		zkcli_options="-client-configuration ../old.properties -server zk1:2281,zk2:2281,zk3:2281"
+	fi &&
+	begin_writing
+}
 
 runs_installed_programs () {
 	wait_for 60 "mount_says $1 replica_pid" &&
@@ -519,8 +649,39 @@ runs_installed_programs () {
 	test_equal "/usr/bin/zkfs /usr/bin/zkfsd" "$(paste -sd ' ' programs)"
 }
 
-test_expect_success RELEASED_SOURCE,SYSTEMD 'the package restarts the nodes of 1.0.0, with their mounts' - <<\EOT
-	each_node 'at $node "$(example Upgrade | sed -n "1s/^zk1# //p")" && runs_installed_programs $node && all_is_well'
+use_release 1.1.0
+
+for secure in '' --secure
+do
+	test_expect_success RELEASED_SOURCE,SYSTEMD "Upgrade from 1.1.0${secure:+ with TLS}, and restart a service that needs /zk" - <<-\EOT
+		start_over 1.1.0 && each_node 'install_folder $node $node' && begin_writing &&
+		install_reader zk1 &&
+		each_node 'operate Upgrade 1 $node && runs_installed_programs $node && all_is_well' &&
+		reader_runs zk1 &&
+		operate Upgrade 2 && reader_runs zk1 &&
+		all_is_well
+	EOT
+done
+
+use_release 1.0.0
+
+test_expect_success RELEASED_SOURCE 'Upgrade from 1.0.0 without TLS, and grow as zkfs-init says' - <<\EOT
+	secure= && run_in_place &&
+	each_node 'operate Upgrade 3 $node && runs_installed_programs $node && all_is_well' &&
+	operate "Renew a certificate" &&
+	zkcli_options= && all_is_well && at zk1 zkcli status &&
+	line=$(admin "zkfs-init --add zk4" | sed -n 's/^Add the line \([^ ]*\) .*/\1/p') &&
+	provide zk4 && install_folder zk4 zk4 &&
+	each_node 'echo "$line" | at $node "cat >>/etc/zkfs/zoo.cfg && zkServer.sh restart"' &&
+	nodes="zk1 zk2 zk3 zk4" && all_is_well
+EOT
+
+test_expect_success RELEASED_SOURCE 'the secure folders of 1.0.0 run in place' - <<\EOT
+	secure=--secure && run_in_place
+EOT
+
+test_expect_success RELEASED_SOURCE,SYSTEMD 'the package restarts a node of 1.0.0, with its mount' - <<\EOT
+	at zk1 "dpkg -i zkfs_*.deb" && runs_installed_programs zk1 && all_is_well
 EOT
 
 test_expect_success RELEASED_SOURCE 'zkServer.sh stops and starts a node of 1.0.0, with its mount' - <<\EOT
@@ -554,10 +715,10 @@ test_expect_success RELEASED_SOURCE 'a node of 1.0.0 that was removed is not ins
 EOT
 
 test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
-	at zk1 dpkg -i old.deb &&
+	at zk1 dpkg -i 1.0.0.deb &&
 	runs_installed_programs zk1 &&
 	all_is_well &&
-	at zk1 "$(example Upgrade | sed -n "1s/^zk1# //p") && zkfs-install --repair" &&
+	at zk1 "set -e; $(example Upgrade | sed 's/^zk1# //; 1a zkfs-install --repair')" &&
 	runs_installed_programs zk1 &&
 	all_is_well &&
 	server_is_confined zk1 &&
@@ -566,9 +727,11 @@ test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgr
 EOT
 
 test_expect_success SYSTEMD 'removing the package stops the node, and keeps its files' - <<\EOT
-	at zk1 dpkg --purge zkfs &&
+	at zk1 "systemctl enable --now zkfs-backup.timer && dpkg --remove zkfs" &&
 	test_status 1 at zk1 pgrep zkfs &&
 	refuses_writes zk1 &&
+	at zk1 "dpkg -i zkfs_*.deb && zkfs-install --repair && systemctl is-active zkfs-backup.timer" &&
+	at zk1 "dpkg --purge zkfs && rmdir /zk" &&
 	at zk1 "dpkg -i zkfs_*.deb && zkfs-install --repair" &&
 	all_is_well
 EOT
