@@ -606,7 +606,8 @@ fi
 test_file=$(cd "$(dirname "$0")" && pwd)/$(basename "$0")
 test_name=$(basename "$0" .sh)
 TEST_STATE=$(cd "$builddir" && pwd)/t/trash.$test_name
-TEST_NETNS=zkfs-${test_name%%-*}
+# The sum keeps two build directories from removing each other's namespaces.
+TEST_NETNS=zkfs-${test_name%%-*}-$(echo "$builddir" | cksum | cut -d ' ' -f 1)
 if test -e "$TEST_STATE"
 then
 	# An earlier run that was killed, or kept.
