@@ -138,6 +138,7 @@ EOT
 
 test_expect_success VIM 'an ACL that the mount cannot copy does not become wider' - <<\EOT
 	new_file /masked auth::rw,digest:admin:aGFzaA==:cdrwa &&
+	vi plain/masked && echo old | tee plain/masked plain/masked~ &&
 	vi plain/masked && acl_is owner:rw,admin:cdrwa plain/masked && test_cmp newer plain/masked &&
 	install newer plain/masked && acl_is owner:rw plain/masked &&
 	test_grep '/masked: .*lost their ACL entries' plain.log &&
@@ -148,6 +149,9 @@ test_expect_success VIM 'an ACL that the mount cannot copy does not become wider
 EOT
 
 test_expect_success 'a read-only znode is installed with its value, and replaces no rival' - <<\EOT
+	new_file /remote world:anyone:r,ip:192.0.2.1:cdrwa && new_file /constant world:anyone:r &&
+	install newer plain/remote && test_cmp newer plain/remote &&
+	install newer private/constant && acl_is owner:r private/constant &&
 	new_file /frozen auth::ra &&
 	install newer plain/frozen &&
 	acl_is owner:ra plain/frozen && test_cmp newer plain/frozen &&
@@ -158,6 +162,27 @@ test_expect_success 'a read-only znode is installed with its value, and replaces
 	    put("posix/frozen")
 	    file.write("second")
 	EOF
+EOT
+
+test_expect_success 'O_EXCL creates a file at once if its old ACL lets this mount write' - <<\EOT
+	new_file /local world:anyone:r,ip:127.0.0.1:cdrwa &&
+	zk run <<-\EOF
+	import os
+	os.unlink("plain/local")
+	with open("plain/local", "x"):
+	    assert len(zk.get_acls("/local")[0]) == 2
+	EOF
+EOT
+
+test_expect_success 'where new files are private, sed -i needs no admin permission' - <<\EOT
+	new_file /modest auth::rw &&
+	sed -i s/old/newer/ private/modest && acl_is owner:rw private/modest
+EOT
+
+test_expect_success 'mv -b keeps the ACL and the lifetime, as mv does' - <<\EOT
+	echo old >plain/.ephemeral/backed && cli setAcl /backed auth::cdrwa &&
+	cp newer plain/next && mv --backup=numbered plain/next plain/backed &&
+	acl_is owner:cdrwa plain/backed && test -k plain/backed
 EOT
 
 test_expect_success 'a rename with another mode keeps an ephemeral one, or fails' - <<\EOT
@@ -180,11 +205,12 @@ test_expect_success VIM 'with the option ephemeral, an edited file stays persist
 	test_equal 'newest 0' "$(zk get /lasting) $(zk stat /lasting ephemeralOwner)"
 EOT
 
-test_expect_success VIM 'a file keeps the TTL that this mount has given it, and can be renewed' - <<\EOT
+test_expect_success VIM 'a file keeps the TTL that this mount has given it, or the mount warns' - <<\EOT
 	echo old >posix/.ttl=600/timed &&
 	vi posix/timed && install newer posix/timed &&
-	install -m 600 newer posix/new && mv posix/new posix/timed &&
-	echo renewed >posix/.ttl=600/timed
+	echo renewed >posix/.ttl=600/timed &&
+	sed -i.bak s/renewed/newer/ posix/timed && test_cmp newer posix/timed &&
+	test_grep '/timed: .*without its TTL' posix.log
 EOT
 
 test_expect_success 'cp -a, tar -x, chown -R and chmod -R work on a tree with .data' - <<\EOT

@@ -75,21 +75,22 @@ static bool is_own_user(const struct fs_options *options, struct bytes id)
 	return false;
 }
 
-/* Only the server knows all identities of the session, so the result is true in doubt. */
-static bool may_write(const struct fs_options *options, const struct zk_acls *acls)
+struct own_perms birth_own_perms(const struct fs_options *options, const struct zk_acls *acls)
 {
+	struct own_perms perms = {.certain = protect_perms_of_world(acls)};
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if ((acl.perms & ZK_PERM_WRITE) &&
-		    (!bytes_equal_text(acl.scheme, "digest") || is_own_user(options, acl.id)))
-			return true;
+		if (!bytes_equal_text(acl.scheme, "digest"))
+			perms.possible |= acl.perms;
+		else if (is_own_user(options, acl.id))
+			perms.certain |= acl.perms;
 	}
-	return false;
+	perms.possible |= perms.certain;
+	return perms;
 }
 
-void birth_set_acls(struct birth *birth, const struct fs_options *options,
-		    const struct zk_acls *acls)
+void birth_set_acls(struct birth *birth, const struct zk_acls *acls, bool is_unwritable)
 {
 	struct buf memory;
 	struct zk_acls joined;
@@ -98,7 +99,7 @@ void birth_set_acls(struct birth *birth, const struct fs_options *options,
 	joined = attrs_join(acls, &birth->attrs, &memory);
 	if (!bytes_equal(joined.encoded, birth->acls.encoded)) {
 		birth->is_default = false;
-		birth->is_unwritable = !may_write(options, acls);
+		birth->is_unwritable = is_unwritable;
 	}
 	birth->is_inherited = false;
 	birth->acls = joined;

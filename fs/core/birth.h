@@ -53,8 +53,14 @@ void birth_after_create(const struct birth *birth, struct fs *fs, struct bytes p
 			bool is_sequential);
 
 /* Use the permissions of acls in place of the default ones. */
-void birth_set_acls(struct birth *birth, const struct fs_options *options,
-		    const struct zk_acls *acls);
+void birth_set_acls(struct birth *birth, const struct zk_acls *acls, bool is_unwritable);
+
+/* What an ACL permits this session. Only the server knows its identities other than digests. */
+struct own_perms {
+	int32_t certain;
+	int32_t possible;
+};
+struct own_perms birth_own_perms(const struct fs_options *options, const struct zk_acls *acls);
 
 /*
  * Return the entries of an ACL from the server that this mount can give to a new znode. The result

@@ -21,7 +21,8 @@ enum predecessor_fate {
 	PREDECESSOR_PRESENT, /* its removal is under way */
 	PREDECESSOR_UNLINKED,
 	PREDECESSOR_RENAMED,
-	PREDECESSOR_PINNED, /* an editor could not rename it, and may not remove it instead */
+	PREDECESSOR_BACKED_UP, /* its new name is that of a backup */
+	PREDECESSOR_PINNED,    /* an editor could not rename it, and may not remove it instead */
 };
 
 struct predecessor {
@@ -37,6 +38,7 @@ struct predecessor {
 	int64_t ttl_ms;      /* 0: it has none, or another client has created it */
 	struct attrs attrs;  /* the stored ones */
 	bool is_acl_hidden;  /* the server has refused to show the ACL */
+	bool refuses_writes; /* the server has refused a probe of this session */
 	struct zk_acls acls; /* without attributes; empty if hidden or not known */
 	struct buf memory;
 };

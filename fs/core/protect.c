@@ -66,8 +66,6 @@ bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
 
 static int32_t perms_within(const struct zk_acl *acl, const struct zk_acls *limit)
 {
-	if (bytes_equal_text(acl->scheme, "auth"))
-		return acl->perms;
 	return acl->perms & (protect_perms_of_world(limit) | perms_of(limit, acl->scheme, acl->id));
 }
 
@@ -83,13 +81,14 @@ bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit)
 }
 
 struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
-			     struct buf *memory)
+			     int32_t own_limit, struct buf *memory)
 {
 	struct zk_acl acl;
 	int32_t count = 0;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		acl.perms = perms_within(&acl, limit);
+		acl.perms &= bytes_equal_text(acl.scheme, "auth") ? own_limit
+								  : perms_within(&acl, limit);
 		if (acl.perms == 0)
 			continue;
 		zk_acl_write(memory, &acl);

@@ -26,10 +26,13 @@ bool protect_is_public(const struct zk_acls *acls);
  */
 bool protect_allows(const struct zk_acls *source, const struct zk_acls *target);
 
-/* Return whether acls permits nobody more than limit does. This session ("auth") is exempt. */
+/* Return whether acls permits nobody more than limit does. */
 bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit);
-/* Return acls without what exceeds limit. The result points into memory, which must be empty. */
+/*
+ * Return acls without what exceeds limit, or own_limit for the scheme "auth". The result points
+ * into memory, which must be empty.
+ */
 struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
-			     struct buf *memory);
+			     int32_t own_limit, struct buf *memory);
 
 #endif

@@ -157,13 +157,17 @@ static void on_probed(const struct zk_reply *reply, void *data)
 }
 
 /* The probe changes nothing, so the client may send it again. */
+void access_build_probe(struct bytes path, struct zk_request *ret_request)
+{
+	zk_request_set_data(ret_request, path, bytes_of("", 0), VERSION_IMPOSSIBLE);
+	ret_request->intent = ZK_INTENT_AGAIN;
+}
+
 static void probe(struct checking *checking)
 {
 	struct zk_request request;
 
-	zk_request_set_data(&request, bytes_of_text(checking->path), bytes_of("", 0),
-			    VERSION_IMPOSSIBLE);
-	request.intent = ZK_INTENT_AGAIN;
+	access_build_probe(bytes_of_text(checking->path), &request);
 	submit(checking, &request, on_probed);
 }
 

@@ -31,6 +31,9 @@ void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, voi
 /* then gets 0 if children are allowed, or EACCES if the server refuses one for any reason. */
 void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data);
 
+/* Build the setData that fails with NOAUTH if this session may not write, else with BADVERSION. */
+void access_build_probe(struct bytes path, struct zk_request *ret_request);
+
 /* This session has just done what perm (ZK_PERM_WRITE or ZK_PERM_CREATE) allows. */
 void access_learn(struct fs *fs, struct bytes path, int32_t perm);
 

@@ -2,20 +2,22 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
+#include "fs/file/access.h"
 #include "fs/file/opener.h"
 #include "fs/file/ttl.h"
 #include "fs/names/edit_warn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/path.h"
 
-/* A getACL that precedes a delete. */
+/* A question that precedes a delete. */
 struct asking {
 	struct fs *fs;
 	struct predecessor *file; /* held */
+	void (*take)(struct predecessor *file, const struct zk_reply *reply);
 	uint64_t id;
 };
 
@@ -73,30 +75,57 @@ static void take_acl(struct predecessor *file, const struct zk_reply *reply)
 		file->attrs = attrs;
 }
 
-static void on_acl(const struct zk_reply *reply, void *data)
+static void take_probe(struct predecessor *file, const struct zk_reply *reply)
+{
+	file->refuses_writes = reply_errno(reply) == EACCES;
+}
+
+static void on_answer(const struct zk_reply *reply, void *data)
 {
 	struct asking *asking = data;
 
 	if (reply->outcome == ZK_OUTCOME_LATE)
 		client_abandon(asking->fs->client, asking->id);
 	else if (asking->file->fate == PREDECESSOR_PRESENT)
-		take_acl(asking->file, reply);
+		asking->take(asking->file, reply);
 	predecessor_drop(asking->file);
 	free(asking);
 }
 
-/* No watch reports a setACL, so the cached ACL may be outdated. */
-static void read_acl(struct fs *fs, struct predecessor *file)
+static void ask(struct asking question, struct zk_request *request)
 {
-	struct asking *asking = mem_alloc(sizeof(*asking));
-	struct zk_request request;
+	struct asking *asking = mem_dup(&question, sizeof(question));
 
-	*asking = (struct asking){.fs = fs, .file = file};
-	zk_request_get_acl(&request, bytes_of_text(file->path));
-	if (client_submit(fs->client, &request, on_acl, asking, &asking->id) == 0)
-		predecessor_hold(file);
+	if (client_submit(asking->fs->client, request, on_answer, asking, &asking->id) == 0)
+		predecessor_hold(asking->file);
 	else
 		free(asking);
+}
+
+/* The session has read the ACL, so one of its entries applies. */
+static bool is_writing_in_doubt(const struct fs *fs, const struct zk_acls *acls)
+{
+	struct own_perms perms = birth_own_perms(fs->options, acls);
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if (!(acl.perms & ZK_PERM_WRITE))
+			return perms.possible & ~perms.certain & ZK_PERM_WRITE;
+	}
+	return false;
+}
+
+/* No watch reports a setACL, so the cached ACL may be outdated. */
+static void ask_about(struct fs *fs, struct predecessor *file)
+{
+	struct zk_request request;
+
+	zk_request_get_acl(&request, bytes_of_text(file->path));
+	ask((struct asking){.fs = fs, .file = file, .take = take_acl}, &request);
+	if (!is_writing_in_doubt(fs, &file->acls))
+		return;
+	access_build_probe(bytes_of_text(file->path), &request);
+	ask((struct asking){.fs = fs, .file = file, .take = take_probe}, &request);
 }
 
 struct predecessor *edit_begin_unlink(const struct request *request, const struct node *dir,
@@ -106,7 +135,7 @@ struct predecessor *edit_begin_unlink(const struct request *request, const struc
 	struct predecessor *file = edit_describe(request, dir, znode);
 
 	znode_unuse(request->fs, znode);
-	read_acl(request->fs, file);
+	ask_about(request->fs, file);
 	return file;
 }
 
@@ -119,11 +148,11 @@ bool edit_is_temporary(const struct predecessor *file)
 	       is_same_process(&creator->caller, &file->remover);
 }
 
+/* Programs change the rest of the name if f~ exists already. */
 static bool is_backup_of(const struct predecessor *file, struct bytes path)
 {
-	return bytes_size(path) == strlen(file->path) + 1 &&
-	       bytes_begins_with(path, bytes_of_text(file->path)) &&
-	       bytes_ends_with(path, bytes_of_text("~"));
+	return bytes_ends_with(path, bytes_of_text("~")) &&
+	       bytes_equal(zk_path_parent(path), zk_path_parent(bytes_of_text(file->path)));
 }
 
 static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate fate,
@@ -147,13 +176,22 @@ void edit_note_unlinked(struct fs *fs, struct predecessor *file)
 
 void edit_note_renamed(struct fs *fs, struct predecessor *file, struct bytes to)
 {
-	note(fs, file, PREDECESSOR_RENAMED, is_backup_of(file, to) || !edit_is_temporary(file));
+	if (is_backup_of(file, to))
+		note(fs, file, PREDECESSOR_BACKED_UP, true);
+	else
+		note(fs, file, PREDECESSOR_RENAMED, !edit_is_temporary(file));
 }
 
 void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes to)
 {
-	if (is_backup_of(file, to))
+	struct buf memory;
+
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	if (is_backup_of(file, to) &&
+	    (file->stat.ephemeral_owner ||
+	     birth_copy_acls(fs->options, &file->acls, &memory).count < file->acls.count))
 		note(fs, file, PREDECESSOR_PINNED, true);
+	buf_release(&memory);
 }
 
 static struct predecessor *find(const struct request *request, const struct node *dir,
@@ -212,6 +250,11 @@ bool edit_needs_default_acl(const struct predecessor *old)
 	return protect_is_public(&old->acls) && !zk_acls_are_open(&old->acls);
 }
 
+static int32_t possible_perms(const struct fs *fs, const struct zk_acls *acls)
+{
+	return birth_own_perms(fs->options, acls).possible;
+}
+
 /*
  * An editor saves the value that it has read. A program that removes the file or uses O_EXCL may
  * bring a secret instead, and a private default ACL must protect that.
@@ -230,10 +273,12 @@ static int carry_acls_over(struct fs *fs, const struct predecessor *old, bool is
 	if (may_be_secret && zk_acls_are_open(&old->acls))
 		return 0;
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = becomes_private ? protect_limit(&birth->acls, &old->acls, &memory)
+	acls = becomes_private ? protect_limit(&birth->acls, &old->acls,
+					       possible_perms(fs, &old->acls), &memory)
 			       : edit_copy_acls(fs, old, &memory);
 	if (acls.count > 0)
-		birth_set_acls(birth, fs->options, &acls);
+		birth_set_acls(birth, &acls,
+			       old->refuses_writes || !(possible_perms(fs, &acls) & ZK_PERM_WRITE));
 	buf_release(&memory);
 	return acls.count > 0 ? 0 : EACCES;
 }

@@ -12,7 +12,7 @@
  *	vim, emacs       renames f to f~, and creates f         edit_carry_over
  *	install, tar     removes f, and creates f               edit_carry_over
  *	sed -i, rsync    renames a new file onto f              rename.c, from the target
- *	sed -i.bak       renames f away, and a new file to f    rename.c, from the predecessor
+ *	sed -i.b, mv -b  renames f away, and a new file to f    rename.c, from the predecessor
  *
  * Only the process that has removed or renamed a file finds it as a predecessor
  * (fs/core/predecessor.h), so `rm f; echo x >f` creates an unrelated file.

@@ -159,9 +159,11 @@ static void create_target(struct renaming *renaming)
 	} else if (protect_is_masked(&renaming->acls)) {
 		note_immovable(renaming);
 		rename_leave_to_copy(renaming);
-	} else if (old && old->ttl_ms) {
-		rename_leave_to_copy(renaming);
 	} else {
+		/* Not every server can create a znode with a TTL in a multi. */
+		if (old && old->ttl_ms)
+			edit_warn(renaming->fs, renaming->to,
+				  "a rename creates it again, without its TTL");
 		rename_submit(renaming);
 	}
 }
@@ -216,13 +218,29 @@ static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acl
 	}
 }
 
+/* In an edit, a masked digest with the name of this mount's user stands for this session. */
+static bool may_keep(const struct renaming *renaming, const struct zk_acls *acls)
+{
+	struct zk_acls copy;
+	struct buf memory;
+	bool allows;
+
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	copy = birth_copy_acls(renaming->fs->options, acls, &memory);
+	if (copy.count == acls->count && edit_is_temporary(renaming->moved))
+		acls = &copy;
+	allows = protect_allows(&renaming->acls, acls);
+	buf_release(&memory);
+	return allows;
+}
+
 static void on_target_acl(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
 
 	if (!error && znode->acl.is_refused)
 		error = EACCES;
-	if (!error && protect_allows(&renaming->acls, &znode->acl.list)) {
+	if (!error && may_keep(renaming, &znode->acl.list)) {
 		keep_target_acl(renaming, &znode->acl.list);
 	} else if (error && error != EACCES && error != ENOENT) {
 		rename_finish(renaming, error);
@@ -324,13 +342,14 @@ static void compare_attrs(struct renaming *renaming, const struct znode *znode)
 							  : would_reveal(renaming, &znode->attrs));
 }
 
-/* Only a temporary file succeeds a predecessor. Any other one keeps its own ACL. */
+/* A program that only swaps or rotates files makes no edit, so each keeps its own ACL. */
 static void find_predecessor(struct renaming *renaming)
 {
 	struct predecessor *old = edit_find(renaming->request, renaming->to_dir, to_path(renaming));
+	bool is_edit =
+		old && (old->fate == PREDECESSOR_BACKED_UP || edit_is_temporary(renaming->moved));
 
-	set_replaced(renaming,
-		     old && edit_is_temporary(renaming->moved) ? predecessor_hold(old) : NULL);
+	set_replaced(renaming, is_edit ? predecessor_hold(old) : NULL);
 }
 
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
