@@ -330,6 +330,25 @@ test_expect_success SYSTEMD 'status shows an overdue backup, but only where the 
 	wait_for 30 'status_is_true && ! grep overdue status'
 EOT
 
+# clone HOST: zk4 boots from a copy of that host's disk, after the original is back.
+clone () {
+	cut_power zk4 && rm -rf "${hosts:?}/zk4" && mkdir "$hosts/zk4" &&
+	at "$1" zkServer.sh stop && cp -a "$hosts/$1/upper" "$hosts/zk4" && at "$1" zkServer.sh start &&
+	wait_for 60 status_is_true && admin "zkcli handover 2" && wait_for 60 status_is_true &&
+	boot zk4 && come_back zk4
+}
+
+for id in 1 2 3
+do
+	test_expect_success SYSTEMD "status names a clone of zk$id, which displaces nobody" - <<-\EOT
+		clone zk$id &&
+		wait_for 60 'status_is_true && paste -s status | grep "have ID $id: 192.0.2.$id:[^!]* 192.0.2.4:"' &&
+		all_is_well &&
+		at zk$id zkServer.sh status && test_status 1 at zk4 zkServer.sh status &&
+		cut_power zk4
+	EOT
+done
+
 test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
 	provide zk4 &&
 	wait_for 60 mounts_are_home &&
