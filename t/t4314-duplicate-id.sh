@@ -41,15 +41,27 @@ test_expect_success 'the members elect a leader while their clones run' '
 
 test_expect_success 'the second server joins when the first one is stopped' '
 	kill_member clone1 && kill_member clone3 && kill_member 4 &&
-	serves clone4 &&
-	kill_member clone4
+	serves clone4
+'
+
+test_expect_success 'originals regain their places, with the writes that their clones acknowledged' '
+	start_member zkfsd 4 &&
+	wait_for 30 "test -z \"\$(mode_of clone4)\"" &&
+	kill_member clone4 &&
+	start_member zkfsd 2 && hand_over 2 &&
+	launch_clone zkfsd 1 && kill_member 1 && serves clone1 &&
+	kill_member 3 &&
+	as_super 2 create /by-clone &&
+	start_member zkfsd 1 &&
+	wait_for 30 "as_super 1 stat /by-clone && test -z \"\$(mode_of clone1)\"" &&
+	kill_member clone1
 '
 
 test_expect_success OPENSSL 'over TLS, members that went silent come back at other addresses' '
 	observers= &&
 	make_authority && make_certificate server &&
 	make_watched 3 sslQuorum=true "$(tls_lines ssl.quorum.)" &&
-	sed -i "s/^syncLimit=.*/syncLimit=1000/" ?/zoo.cfg &&
+	sed -i -e "s/^syncLimit=.*/syncLimit=1000/" -e "s/=127.0.0.1:/=localhost:/" ?/zoo.cfg &&
 	start_member zkfsd 1 2 3 &&
 	hand_over 2 &&
 	for at in 1 3
@@ -65,6 +77,18 @@ test_expect_success OPENSSL 'over TLS, members that went silent come back at oth
 test_expect_success OPENSSL 'over TLS, clones without data stay out' '
 	launch_clone zkfsd 1 empty && launch_clone zkfsd 3 empty &&
 	is_kept_out 1 2 && is_kept_out 3 2
+'
+
+test_expect_success OPENSSL 'a member finds its leader although the clone of the leader connects first' '
+	kill_member clone1 && kill_member clone3 &&
+	hand_over 3 &&
+	kill_member 1 && rm 1/log &&
+	silence "$(cat 3/pid)" &&
+	launch_member zkfsd 1 && launch_clone zkfsd 3 empty &&
+	wait_for 30 "grep \"server 3 is connected\" 1/log" &&
+	kill -s CONT "$(cat 3/pid)" &&
+	serves 1 && test "$(leader)" = 3 &&
+	test -z "$(mode_of clone3)"
 '
 
 test_done

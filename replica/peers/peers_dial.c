@@ -66,6 +66,7 @@ static void dial(struct peer *peer, bool is_check)
 		options.tls = peer->peers->options.tls.context;
 	peer->dial = wire_new(peer->peers, peer);
 	peer->dial->is_check = is_check;
+	peer->dial->election_port = port;
 	peer->dial->conn = conn_connect(peer->peers->loop, host, port, (uint64_t)timeout_ms,
 					&options, peer->dial);
 }
@@ -128,6 +129,8 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 		dial_back(peer);
 		return;
 	}
+	if (peer->wire)
+		return; /* The peer has connected from another address. */
 	if (conn_unresolved(conn))
 		note_name(peer, conn_unresolved(conn));
 	if (++peer->address_at < peer_address_count(peer)) {
@@ -304,6 +307,7 @@ void peer_lose(struct peer *peer, msec_t lasted_ms, int error)
 	if (lasted_ms > PEERS_REDIAL_MS_MAX)
 		peer->lost_pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->address_at = 0;
+	wire_drop(peer->dial, "a check replaces it");
 	dial(peer, true);
 }
 

@@ -263,6 +263,12 @@ static msec_t acknowledge_ms(const struct peers_election *peers)
 	return timeout_ms > PEERS_ACKNOWLEDGE_MS_MIN ? timeout_ms : PEERS_ACKNOWLEDGE_MS_MIN;
 }
 
+/* The wire may be a clone's, and the original connects only if this server's call reaches it. */
+static bool must_finish_call(const struct peer *peer, const struct wire *wire)
+{
+	return peer->server && peer->dial && !peer->dial->is_check && !peer_is_at_line(peer, wire);
+}
+
 void peer_adopt(struct peer *peer, struct wire *wire)
 {
 	peer_drop_newcomer(peer, "a newer connection replaces it");
@@ -270,7 +276,8 @@ void peer_adopt(struct peer *peer, struct wire *wire)
 		wire_drop(peer->wire, "a newer connection replaces it");
 	if (peer->dial == wire)
 		peer->dial = NULL;
-	wire_drop(peer->dial, "a newer connection replaces it");
+	if (!must_finish_call(peer, wire))
+		wire_drop(peer->dial, "a newer connection replaces it");
 	leave_half_open(wire);
 	if (peer->peers->options.keeps_alive)
 		conn_set_keep_alive(wire->conn);
@@ -315,6 +322,7 @@ static struct peer *admit_stranger(struct wire *wire, int64_t sid)
 /* A smaller sid, whose wire is gone: only what we dial ourselves stays. */
 static void call_back(struct peer *peer, const struct initiation *initiation)
 {
+	peer_drop_newcomer(peer, "a newer call replaces it");
 	wire_drop(peer->wire, "the peer has asked to be called back");
 	memcpy(peer->called, initiation->addresses, sizeof(peer->called));
 	peer->called_count = initiation->address_count;
@@ -417,6 +425,8 @@ static size_t take_initiation(struct wire *wire, struct bytes bytes)
 		refuse(wire, "its first message is not an election message");
 		return bytes_size(bytes);
 	}
+	if (initiation.address_count > 0)
+		wire->election_port = initiation.addresses[0].port;
 	if (sasl) {
 		wire->initiation = mem_dup(&initiation, sizeof(initiation));
 		wire->sasl = peers_sasl_accept(sasl, wire->conn);
@@ -756,7 +766,7 @@ void peers_election_check(const struct peers_election *peers)
 		ASSERT(peer->sid != peers->options.myid);
 		ASSERT(!peer->wire || peer->wire->peer == peer);
 		ASSERT(!peer->dial || peer->dial->peer == peer);
-		ASSERT(!peer->wire || !peer->dial);
+		ASSERT(!peer->wire || !peer->dial || peer->sid > peers->options.myid);
 		ASSERT(!peer->dial || !peer->dial->is_held || peer->dial->is_check);
 		ASSERT(!peer->has_called || peer->dial);
 		ASSERT(peer->server || peer->wire || peer->dial);

@@ -29,7 +29,8 @@
  *	           a larger one    keep it, in place of any older
  *	           our own         close it: it is a mistake of an operator
  *
- * An accepted connection has no effect if the older one still answers a probe (peers_probe.c).
+ * An accepted connection has no effect if the older one still answers a probe, unless only the new
+ * one comes from the configured address (peers_probe.c).
  *
  * Towards each server there is one slot: a newer message replaces one that has
  * not gone yet. On a new connection with an empty slot the last message goes

@@ -45,6 +45,7 @@ struct wire {
 
 	/* These fields belong to peers_probe.c. */
 	struct newcomer *newcomer; /* It owns this wire; or NULL. */
+	uint16_t election_port;    /* It was dialed or announced; 0 if the peer named none. */
 	bool answers_probes;
 	msec_t first_refused_ms; /* Both are 0 until this wire has kept a newcomer out. */
 	msec_t refused_ms;
@@ -138,6 +139,8 @@ void peer_keep_alive(struct peer *peer);
 
 /* ---- peers_probe.c ---- */
 
+/* Whether the wire's other end is known to be at an address of the member's server line. */
+bool peer_is_at_line(const struct peer *peer, const struct wire *wire);
 /* True: the peer's wire is being probed, and peer->newcomer describes the accepted wire. */
 bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 		      const struct initiation *initiation);

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -78,4 +79,19 @@ void peers_names_refresh(struct peers_names *names)
 {
 	for (size_t i = 0; names && i < names->count; i++)
 		resolver_refresh(&names->names[i].watch);
+}
+
+bool peers_names_match(const struct peers_names *names, const char *host, const char *address)
+{
+	struct sockaddr_storage wanted, literal;
+	struct address_list list = {0};
+
+	if (address_parse(address, 0, &wanted) < 0)
+		return false;
+	if (address_parse(host, 0, &literal) == 0)
+		address_list_add(&list, (struct sockaddr *)&literal);
+	for (size_t i = 0; i < names->count; i++)
+		if (strcmp(names->names[i].host, host) == 0)
+			list = resolver_result(&names->names[i].watch)->addresses;
+	return address_list_has(&list, (struct sockaddr *)&wanted);
 }

@@ -18,4 +18,7 @@ void peers_names_free(struct peers_names *names); /* takes NULL */
 /* The member may have moved: its names are looked up now. Takes NULL. */
 void peers_names_refresh(struct peers_names *names);
 
+/* Whether host, a literal address or a name that is kept here, is known to have that address. */
+bool peers_names_match(const struct peers_names *names, const char *host, const char *address);
+
 #endif

@@ -6,6 +6,10 @@
  *
  * Only a peer whose claim has a process ID gets a probe. The answer repeats the token. It is sent
  * only if both IDs are right, so a connection that an outdated address has misdirected is replaced.
+ *
+ * A clone may connect first. So a newcomer at the address of the member's server line replaces a
+ * connection from elsewhere without a probe, and then keeps its own by answering probes. An address
+ * alone refuses nobody, because a member may have moved or be behind NAT.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -48,6 +52,18 @@ static void set_deadline(struct peer *peer)
 	peers_wake_at(peers, peer->newcomer->due_ms);
 }
 
+bool peer_is_at_line(const struct peer *peer, const struct wire *wire)
+{
+	for (size_t i = 0; i < peer->server->address_count; i++) {
+		const struct quorum_address *at = &peer->server->addresses[i];
+
+		if ((wire->election_port == 0 || wire->election_port == at->election_port) &&
+		    peers_names_match(peer->names, at->host, conn_peer_host(wire->conn)))
+			return true;
+	}
+	return false;
+}
+
 /* A server of another ensemble must not keep the real member out. */
 static bool may_keep_wire(const struct peer *peer)
 {
@@ -63,6 +79,8 @@ bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 	struct newcomer *newcomer = peer->newcomer;
 
 	if (!may_keep_wire(peer))
+		return false;
+	if (peer_is_at_line(peer, wire) && !peer_is_at_line(peer, peer->wire))
 		return false;
 	if (!newcomer) {
 		newcomer = peer->newcomer = mem_zalloc(sizeof(*newcomer));

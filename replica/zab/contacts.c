@@ -78,6 +78,8 @@ struct contact *contacts_edit(struct zab *zab, int64_t sid)
 
 static void note_claim(struct contact *contact, const struct claim *claim)
 {
+	if (claim->process_id != 0 && claim->process_id != contact->name.process_id)
+		contact->replaced_process = contact->name.process_id;
 	contact->may_get_new_id = claim->standing != ZAB_MEMBER && claim->standing != ZAB_FORMING;
 	contact->name = (struct zab_name){
 		.ensemble_id = contact->may_get_new_id ? 0 : claim->identity.id,

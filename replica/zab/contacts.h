@@ -35,7 +35,8 @@ struct contact {
 	struct zab_name name;
 	bool may_get_new_id; /* It had not yet founded or joined an ensemble. */
 
-	uint64_t foreign_process; /* The log has reported the data of this process as foreign. */
+	uint64_t replaced_process; /* It voted before the present one (zab/duplicate.h); or 0. */
+	uint64_t foreign_process;  /* The log has reported the data of this process as foreign. */
 
 	/* By its last notification, unless it has served since. */
 	msec_t voted_ms;

@@ -26,6 +26,23 @@ static msec_t patience_ms(const struct zab *zab, const struct learner *member)
 	return DUPLICATE_PROBE_MS;
 }
 
+bool duplicate_drop_if_replaced(struct zab *zab, struct learner *learner)
+{
+	if (learner->process_id == 0 || zab_is_stranger(zab, learner->sid) ||
+	    learner->process_id != contacts_get(zab, learner->sid)->replaced_process)
+		return false;
+	leader_drop(zab, learner, LOG_LEVEL_INFO, "another process now votes with its ID");
+	return true;
+}
+
+void duplicate_note_vote(struct zab *zab, int64_t sid)
+{
+	struct learner *learner = zab_has_learners(zab) ? leader_find_server(zab, sid) : NULL;
+
+	if (learner)
+		(void)duplicate_drop_if_replaced(zab, learner); /* Nothing else depends on it. */
+}
+
 bool duplicate_begin_probe(struct zab *zab, struct learner *newcomer)
 {
 	const struct zab_packet ping = zab_plain(ZAB_PING, token_of(newcomer));

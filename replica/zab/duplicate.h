@@ -18,7 +18,11 @@
  * syncLimit, so that a duplicate that keeps trying does not win by a short pause of the member.
  * A learner answers no PING before UPTODATE, so until then a newer link replaces it at once.
  *
- * replica/peers/peers_probe.c applies the same rule to election connections.
+ * replica/peers/peers_probe.c applies the same rule to election connections, but prefers the server
+ * at the configured address. The place follows the vote: a process loses its link when another one
+ * votes with its ID, and gets none until it votes again. A leader whose quorum needed a clone
+ * therefore stops, unless the original follows it. The original then receives the writes that only
+ * the clone has acknowledged. Those writes can be lost if the leader fails before that.
  */
 struct learner;
 
@@ -41,6 +45,10 @@ struct duplicate_probe {
 	msec_t refused_ms;
 };
 
+/* True: another process has taken over the learner's vote, and the learner was dropped. */
+bool duplicate_drop_if_replaced(struct zab *zab, struct learner *learner);
+/* Call this when the election has judged a vote of sid. */
+void duplicate_note_vote(struct zab *zab, int64_t sid);
 /* True: another learner has the newcomer's ID, and the newcomer must wait for its answer. */
 bool duplicate_begin_probe(struct zab *zab, struct learner *newcomer);
 bool duplicate_is_waiting(const struct zab *zab, const struct learner *newcomer);

@@ -202,7 +202,8 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
 			    "its acceptedEpoch %u leaves no further epoch",
 			    learner->accepted_epoch);
-	} else if (!duplicate_begin_probe(zab, learner)) {
+	} else if (!duplicate_drop_if_replaced(zab, learner) &&
+		   !duplicate_begin_probe(zab, learner)) {
 		drop_older(zab, learner);
 		learner->phase = LEARNER_INFORMED;
 		view_note_info(zab, learner, info.version);

@@ -451,6 +451,7 @@ void zab_notification(struct zab *zab, int64_t sid, struct bytes bytes)
 	if (zab->is_dead || !zab->is_started)
 		return;
 	zab_hear(zab, sid, bytes);
+	duplicate_note_vote(zab, sid);
 	zab_settle(zab);
 }
 

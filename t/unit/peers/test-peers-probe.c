@@ -154,6 +154,35 @@ static void a_stalled_server_reads_before_it_decides(void **state)
 	close(member);
 }
 
+static int connect_from_line(struct fixture *f)
+{
+	int fd = peer_connects(f);
+
+	peer_initiates(fd, SID, (uint16_t)f->servers[at(SID)].addresses[0].election_port);
+	peer_sends_frame(fd, "second");
+	return fd;
+}
+
+static void the_server_at_the_configured_address_needs_no_probe(void **state)
+{
+	int clone = begin(*state, 1);
+
+	expect_replaced(*state, clone, connect_from_line(*state));
+}
+
+static void the_configured_port_on_another_host_is_not_enough(void **state)
+{
+	struct fixture *f = *state;
+	int member, second;
+
+	memcpy(f->servers[at(SID)].addresses[0].host, "127.0.0.2", sizeof("127.0.0.2"));
+	member = begin(f, 1);
+	second = connect_from_line(f);
+	send_probe(member, "zkp!", SID, MYID, expect_probe(f, member, "zkp?"));
+	peer_sees_the_end(f, second);
+	close(member);
+}
+
 static void an_older_server_gets_no_probe(void **state)
 {
 	int member = begin(*state, 0);
@@ -224,6 +253,8 @@ int main(void)
 		TEST(the_answer_to_an_earlier_probe_proves_nothing),
 		TEST(a_member_that_still_answers_earlier_probes_gets_more_time),
 		TEST(a_stalled_server_reads_before_it_decides),
+		TEST(the_server_at_the_configured_address_needs_no_probe),
+		TEST(the_configured_port_on_another_host_is_not_enough),
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),

@@ -1,4 +1,6 @@
 /* Two learners have one ID (replica/zab/duplicate.h). */
+#include "replica/quorum/claim.h"
+#include "replica/quorum/notification.h"
 #include "replica/zab/duplicate.h"
 #include "t/unit/zab/zab-peers.h"
 
@@ -139,6 +141,37 @@ static void only_the_same_process_replaces_its_link_at_once(void **state)
 	assert_place_is_with(THIRD);
 }
 
+static void vote_as(uint64_t process_id)
+{
+	const struct notification vote = {.version = NOTIFICATION_VERSION,
+					  .config = bytes_of_text("")};
+	const struct claim claim = {
+		.standing = ZAB_EMPTY, .version = bytes_of_text("test"), .process_id = process_id};
+	struct buf buf;
+
+	buf_init(&buf, NOTIFICATION_SIZE_MAX);
+	notification_write(&buf, &vote);
+	claim_write(&buf, &claim);
+	zab_notification(rig.zab, SID, buf_bytes(&buf));
+	buf_release(&buf);
+}
+
+static void the_place_follows_the_vote(void **state)
+{
+	configure(FIVE);
+	lead(3);
+	vote_as(77);
+	connect_as(MEMBER, 77);
+	vote_as(77);
+	assert_place_is_with(MEMBER);
+	vote_as(78);
+	connect_as(SECOND, 77);
+	assert_place_is_with(ZAB_LINK_NONE);
+	vote_as(77);
+	connect_as(THIRD, 77);
+	assert_place_is_with(THIRD);
+}
+
 static void a_learner_that_cannot_answer_yet_is_replaced_at_once(void **state)
 {
 	configure(FIVE);
@@ -172,6 +205,7 @@ int main(void)
 		peers_test(a_known_duplicate_does_not_win_by_a_pause),
 		peers_test(a_duplicate_is_forgotten),
 		peers_test(only_the_same_process_replaces_its_link_at_once),
+		peers_test(the_place_follows_the_vote),
 		peers_test(a_learner_that_cannot_answer_yet_is_replaced_at_once),
 		peers_test(an_observer_master_probes_too),
 	};
