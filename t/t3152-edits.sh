@@ -71,13 +71,15 @@ test_expect_success 'an unrelated file of the same name gets the defaults' - <<\
 	rm plain/again && echo newer >plain/again &&
 	acl_is anyone:cdrwa plain/again && test ! -k plain/again &&
 	mkdir plain/tree && new_file /tree/f auth::cdrwa &&
-	new_file /one auth::cdrwa && new_file /two world:anyone:cdrwa &&
+	new_file /f.~1~ auth::cdrwa && new_file /one auth::cdrwa && new_file /two world:anyone:cdrwa &&
 	one_process <<-\EOF &&
 	os.chdir("plain")
 	os.unlink("tree/f"), os.rmdir("tree"), os.mkdir("tree"), put("tree/f")
 	os.rename("one", "three"), os.rename("two", "one")
+	os.rename("f.~1~", "f.~2~"), os.rename("again", "f.~1~")
 	EOF
-	acl_is anyone:cdrwa plain/tree/f && acl_is anyone:cdrwa plain/one
+	acl_is anyone:cdrwa plain/tree/f && acl_is anyone:cdrwa plain/one &&
+	acl_is anyone:cdrwa plain/f.~1~ && test_grep '/one: .*more readers' plain.log
 EOT
 
 test_expect_success 'a program that reuses a temporary name follows the ACL of its directory' - <<\EOT
@@ -138,8 +140,8 @@ EOT
 
 test_expect_success VIM 'an ACL that the mount cannot copy does not become wider' - <<\EOT
 	new_file /masked auth::rw,digest:admin:aGFzaA==:cdrwa &&
-	vi plain/masked && echo old | tee plain/masked plain/masked~ &&
-	vi plain/masked && acl_is owner:rw,admin:cdrwa plain/masked && test_cmp newer plain/masked &&
+	vi -n plain/masked && echo old | tee plain/masked plain/masked~ &&
+	vi -n plain/masked && acl_is owner:rw,admin:cdrwa plain/masked && test_cmp newer plain/masked &&
 	install newer plain/masked && acl_is owner:rw plain/masked &&
 	test_grep '/masked: .*lost their ACL entries' plain.log &&
 	new_file /hidden digest:admin:aGFzaA==:cdrwa &&
@@ -151,6 +153,8 @@ EOT
 test_expect_success 'a read-only znode is installed with its value, and replaces no rival' - <<\EOT
 	new_file /remote world:anyone:r,ip:192.0.2.1:cdrwa && new_file /constant world:anyone:r &&
 	install newer plain/remote && test_cmp newer plain/remote &&
+	install -b newer plain/remote && test_cmp newer plain/remote && sync private &&
+	install newer private/remote && acl_is owner:r private/remote &&
 	install newer private/constant && acl_is owner:r private/constant &&
 	new_file /frozen auth::ra &&
 	install newer plain/frozen &&
@@ -182,7 +186,8 @@ EOT
 test_expect_success 'mv -b keeps the ACL and the lifetime, as mv does' - <<\EOT
 	echo old >plain/.ephemeral/backed && cli setAcl /backed auth::cdrwa &&
 	cp newer plain/next && mv --backup=numbered plain/next plain/backed &&
-	acl_is owner:cdrwa plain/backed && test -k plain/backed
+	acl_is owner:cdrwa plain/backed && test -k plain/backed &&
+	echo old >plain/next && mv -b plain/backed plain/next && test ! -k plain/next
 EOT
 
 test_expect_success 'a rename with another mode keeps an ephemeral one, or fails' - <<\EOT

@@ -38,7 +38,7 @@ struct predecessor {
 	int64_t ttl_ms;      /* 0: it has none, or another client has created it */
 	struct attrs attrs;  /* the stored ones */
 	bool is_acl_hidden;  /* the server has refused to show the ACL */
-	bool refuses_writes; /* the server has refused a probe of this session */
+	bool is_writable;    /* a probe has shown that this session may write it */
 	struct zk_acls acls; /* without attributes; empty if hidden or not known */
 	struct buf memory;
 };

@@ -11,6 +11,7 @@
 #include "fs/names/edit_warn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 /* A question that precedes a delete. */
@@ -77,7 +78,7 @@ static void take_acl(struct predecessor *file, const struct zk_reply *reply)
 
 static void take_probe(struct predecessor *file, const struct zk_reply *reply)
 {
-	file->refuses_writes = reply_errno(reply) == EACCES;
+	file->is_writable = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION;
 }
 
 static void on_answer(const struct zk_reply *reply, void *data)
@@ -148,11 +149,19 @@ bool edit_is_temporary(const struct predecessor *file)
 	       is_same_process(&creator->caller, &file->remover);
 }
 
-/* Programs change the rest of the name if f~ exists already. */
-static bool is_backup_of(const struct predecessor *file, struct bytes path)
+/* vim changes the rest of the name if f~ exists already. */
+static bool may_be_backup_of(const struct predecessor *file, struct bytes path)
 {
 	return bytes_ends_with(path, bytes_of_text("~")) &&
 	       bytes_equal(zk_path_parent(path), zk_path_parent(bytes_of_text(file->path)));
+}
+
+static bool is_backup_of(const struct predecessor *file, struct bytes path)
+{
+	struct bytes own = bytes_of_text(file->path);
+
+	return may_be_backup_of(file, path) && bytes_begins_with(path, own) &&
+	       !may_be_backup_of(file, own);
 }
 
 static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate fate,
@@ -187,7 +196,7 @@ void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes t
 	struct buf memory;
 
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	if (is_backup_of(file, to) &&
+	if (may_be_backup_of(file, to) &&
 	    (file->stat.ephemeral_owner ||
 	     birth_copy_acls(fs->options, &file->acls, &memory).count < file->acls.count))
 		note(fs, file, PREDECESSOR_PINNED, true);
@@ -250,9 +259,17 @@ bool edit_needs_default_acl(const struct predecessor *old)
 	return protect_is_public(&old->acls) && !zk_acls_are_open(&old->acls);
 }
 
-static int32_t possible_perms(const struct fs *fs, const struct zk_acls *acls)
+/*
+ * Return what the old ACL permits this session. A rename sends no probe. Programs break lock files
+ * in that way, and their O_EXCL must take effect at once, so they get the benefit of the doubt.
+ */
+static int32_t perms_of_session(const struct fs *fs, const struct predecessor *old)
 {
-	return birth_own_perms(fs->options, acls).possible;
+	struct own_perms perms = birth_own_perms(fs->options, &old->acls);
+
+	if (old->is_writable || old->fate == PREDECESSOR_RENAMED)
+		return perms.possible;
+	return is_writing_in_doubt(fs, &old->acls) ? perms.certain : perms.possible;
 }
 
 /*
@@ -265,6 +282,7 @@ static int carry_acls_over(struct fs *fs, const struct predecessor *old, bool is
 	bool may_be_secret = old->fate == PREDECESSOR_UNLINKED || is_exclusive;
 	bool becomes_private =
 		may_be_secret && protect_is_public(&old->acls) && !protect_is_public(&birth->acls);
+	int32_t perms = perms_of_session(fs, old);
 	struct zk_acls acls;
 	struct buf memory;
 
@@ -273,12 +291,10 @@ static int carry_acls_over(struct fs *fs, const struct predecessor *old, bool is
 	if (may_be_secret && zk_acls_are_open(&old->acls))
 		return 0;
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = becomes_private ? protect_limit(&birth->acls, &old->acls,
-					       possible_perms(fs, &old->acls), &memory)
+	acls = becomes_private ? protect_limit(&birth->acls, &old->acls, perms, &memory)
 			       : edit_copy_acls(fs, old, &memory);
 	if (acls.count > 0)
-		birth_set_acls(birth, &acls,
-			       old->refuses_writes || !(possible_perms(fs, &acls) & ZK_PERM_WRITE));
+		birth_set_acls(birth, &acls, !(perms & ZK_PERM_WRITE));
 	buf_release(&memory);
 	return acls.count > 0 ? 0 : EACCES;
 }

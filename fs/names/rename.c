@@ -129,7 +129,8 @@ static bool becomes_ephemeral(const struct renaming *renaming)
 	const struct predecessor *old = renaming->replaced;
 
 	/* With the option ephemeral, the lifetime of a new source is only the default. */
-	if (old && (old->stat.ephemeral_owner || renaming->fs->options->ephemeral))
+	if (old && (old->stat.ephemeral_owner || old->fate == PREDECESSOR_BACKED_UP ||
+		    renaming->fs->options->ephemeral))
 		return old->stat.ephemeral_owner != 0;
 	return renaming->stat.ephemeral_owner != 0;
 }
@@ -349,6 +350,9 @@ static void find_predecessor(struct renaming *renaming)
 	bool is_edit =
 		old && (old->fate == PREDECESSOR_BACKED_UP || edit_is_temporary(renaming->moved));
 
+	if (old && !is_edit && !protect_allows(&old->acls, &renaming->acls))
+		edit_warn(renaming->fs, renaming->to,
+			  "a program has given its name to another file, which has more readers");
 	set_replaced(renaming, is_edit ? predecessor_hold(old) : NULL);
 }
 
