@@ -127,12 +127,35 @@ test_expect_success ROOT,MOUNT_NAMESPACE "old backups make way for a new one on 
 	test ! -e "b/$first" && test -d "b/$second" && test "$(free_kib)" -ge 16384
 EOT
 
+test_expect_success ROOT,MOUNT_NAMESPACE 'an empty, older or damaged server costs no backup when space is short' - <<\EOT
+	rm small/filler &&
+	start_zkfsd young "dataDir=$PWD/small/other" "dataLogDir=$PWD/small/log" &&
+	leave_free 14000 && changes_nothing "the server is empty" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
+	leave_free 8000 && changes_nothing "the server is empty" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
+	create /young && changes_nothing "a lower zxid" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
+	create /still-serving && stop_server young &&
+	cp small/data/zkfs-1/state.db . && truncate -s 100 small/data/zkfs-1/state.db &&
+	leave_free 15000 && changes_nothing "the backup failed" &&
+	leave_free 10000 && changes_nothing "data could not be verified" &&
+	cp state.db small/data/zkfs-1
+EOT
+
+test_expect_success ROOT,MOUNT_NAMESPACE 'neither the margin nor a preallocated WAL prevents a backup' - <<\EOT
+	leave_free 8700 && backup ZKFS_BACKUP_CONFIG=young/zoo.cfg ZKFS_BACKUP_DIR=small/young &&
+	leave_free 12000 && backup ZKFS_BACKUP_DIR=small/first && test "$(free_kib)" -ge 8192
+EOT
+
+test_expect_success ROOT,MOUNT_NAMESPACE 'a copy that does not fit replaces older backups of a sound server' - <<\EOT
+	leave_free 6000 && backup && test ! -e "b/$second" && test "$(free_kib)" -ge 8192 &&
+	second=$(readlink b/latest) && rm small/filler && backup
+EOT
+
 test_expect_success ROOT,MOUNT_NAMESPACE 'no backup is removed in vain, or if it may be the last good one' - <<\EOT
-	leave_free 10000 && changes_nothing "space that the server needs" &&
+	leave_free 7000 && changes_nothing "space that the server needs" &&
 	printf '%s\n' "dataDir=$PWD/server/data" "dataLogDir=$PWD/small/data" clientPort=0 >log.cfg &&
 	leave_free 1000 && changes_nothing "space that the server needs" ZKFS_BACKUP_CONFIG=log.cfg &&
 	truncate -s 100 b/latest/zkfs-1/state.db &&
-	leave_free 19000 && changes_nothing "could not be verified"
+	leave_free 10000 && changes_nothing "latest could not be verified"
 EOT
 
 test_expect_success ROOT,MOUNT_NAMESPACE 'backups may fill a disk that the server does not use' - <<\EOT
