@@ -142,78 +142,7 @@ test_expect_success SYSTEMD,INOTIFYWAIT "locks and inotify work within the unit'
 	test_status 7 flock "$root/zk/lock" bin/ssh zk2 flock -n -E 7 /zk/lock true
 EOT
 
-# install_leader HOST: the unit of zkfs-recipes(7), with a daemon that keeps the file /run/leads.
-install_leader () {
-	root=/proc/$(cat "$hosts/$1/pid")/root &&
-	recipe leader.service >"$root/etc/systemd/system/leader.service" &&
-	printf '%s\n' '#!/bin/sh' "trap 'rm /run/leads; exit' TERM" 'touch /run/leads' \
-		'sleep 600 & wait' >"$root/usr/bin/lead" &&
-	at "$1" "chmod +x /usr/bin/lead && systemctl enable --now leader"
-}
-
-test_expect_success SYSTEMD 'a daemon moves when its node restarts, and when its unit stops' - <<\EOT
-	at zk1 mkdir /zk/app && install_leader zk1 && wait_for 30 'at zk1 test -e /run/leads' &&
-	install_leader zk2 && wait_for 30 'at zk2 grep ^waiting /zk/.zkfs/locks' &&
-	at zk1 systemctl restart zkfs-node &&
-	wait_for 30 'at zk2 test -e /run/leads' && at zk1 test ! -e /run/leads &&
-	at zk2 systemctl disable --now leader && wait_for 60 'at zk1 test -e /run/leads' &&
-	test_equal inactive "$(at zk2 systemctl is-active leader)" &&
-	at zk1 "systemctl disable --now leader && rm -r /zk/app" &&
-	all_is_well
-EOT
-
-# install_reader HOST: this service reads /zk once, keeps it open, and is not restarted if it fails.
-install_reader () {
-	at "$1" "echo text >/zk/needed && cat >/etc/systemd/system/reader.service" <<-\END &&
-		[Unit]
-		RequiresMountsFor=/zk
-		[Service]
-		ExecStart=sh -c 'touch /run/started && grep text /zk/needed && exec sleep infinity </zk/needed'
-		ExecStop=cp /zk/needed /run/at-stop
-		[Install]
-		WantedBy=multi-user.target
-	END
-	at "$1" systemctl enable --now reader && reader_runs "$1"
-}
-
-reader_runs () {
-	wait_for 60 "at $1 'cd /proc/\$(systemctl show -p MainPID --value reader) && stat -f fd/0 && grep text fd/0'"
-}
-
-# reader_follows_node HOST
-reader_follows_node () {
-	at "$1" "rm -f /run/started /run/at-stop && zkServer.sh stop && grep text /run/at-stop" &&
-	test_fails_with dependency at "$1" systemctl start reader &&
-	at "$1" "test ! -e /run/started && ! pgrep zkfs && zkServer.sh start" && reader_runs "$1" &&
-	at "$1" systemctl restart zkfs-node && reader_runs "$1" &&
-	at "$1" 'kill -9 "$(cat /run/zkfs-node.pid)"' && reader_runs "$1" &&
-	cut_power "$1" && boot "$1" && reader_runs "$1"
-}
-
-test_expect_success SYSTEMD 'a service that needs /zk runs whenever the node does, also after a boot' - <<\EOT
-	install_reader zk1 && reader_follows_node zk1 &&
-	all_is_well
-EOT
-
-test_expect_success SYSTEMD 'RequiresMountsFor counts in drop-ins and templates, but not for other paths' - <<\EOT
-	at zk1 sh -e >out <<-\END &&
-		cd /run/systemd/system
-		unit () { printf '[Service]\nExecStart=true\n[Unit]\n%b\n' "$2" >"$1.service"; }
-		unit near '#RequiresMountsFor=/zk\nRequiresMountsFor=/zk2 /srv/zk /'
-		unit template@ 'RequiresMountsFor = /var \\\n "/zk/%i"'
-		unit /lib/systemd/system/replaced RequiresMountsFor=/zk
-		unit replaced ''
-		unit extended ''
-		mkdir extended.service.d
-		printf '[Unit]\nRequiresMountsFor=/zk/\n' >extended.service.d/a.conf
-		systemctl daemon-reload
-		for name in near template@a replaced extended
-		do
-			! systemctl show -p Requisite $name | grep -q zkfs-node || echo $name
-		done
-	END
-	test_equal "template@a extended" "$(xargs <out)"
-EOT
+. "$srcdir/t/lib/day-services.sh"
 
 test_expect_success 'a node ignores SIGHUP' - <<\EOT
 	at zk2 "pgrep zkfs && pkill -HUP zkfs" >before &&
@@ -328,6 +257,25 @@ test_expect_success SYSTEMD 'status shows an overdue backup, but only where the 
 	wait_for 30 'admin "zkcli status" | grep "Server 1.*backup is overdue"' &&
 	at zk1 zkfs-backup &&
 	wait_for 30 'status_is_true && ! grep overdue status'
+EOT
+
+# is_due_after HOURS UNIT LINES: with that drop-in on zk3.
+is_due_after () {
+	printf '%b\n' "$3" | at zk3 install -D -m 644 /dev/stdin "/run/systemd/system/zkfs-backup.$2.d/due.conf" &&
+	at zk3 "systemctl daemon-reload && systemctl try-restart zkfs-backup-due.timer" &&
+	wait_for 30 "at zk3 grep -x $1 /var/lib/zkfs/backup-due"
+}
+
+test_expect_success SYSTEMD "a backup is due by the timer's schedule, even if the timer never fires" - <<\EOT
+	at zk3 systemctl enable zkfs-backup.timer &&
+	is_due_after 36 timer '' &&
+	is_due_after 252 timer '[Timer]\nOnCalendar=\nOnCalendar=weekly' &&
+	is_due_after 108 timer '[Timer]\nOnCalendar=\nOnCalendar=Mon..Fri 3:00' &&
+	is_due_after 97 timer '[Timer]\nOnCalendar=\nOnUnitActiveSec=2d\nRandomizedDelaySec=2d' &&
+	is_due_after 0 timer '[Timer]\nOnCalendar=\nOnBootSec=1h' &&
+	is_due_after 36 timer '[Timer]\nOnCalendar=\nOnCalendar=2001-01-01' &&
+	is_due_after 5 service '[Service]\nEnvironment=ZKFS_BACKUP_DUE_HOURS=5 "OTHER=a b"' &&
+	at zk3 "systemctl disable zkfs-backup.timer && rm /var/lib/zkfs/backup-due"
 EOT
 
 # clone HOST: zk4 boots from a copy of that host's disk, after the original is back.
@@ -674,9 +622,9 @@ for secure in '' --secure
 do
 	test_expect_success RELEASED_SOURCE,SYSTEMD "Upgrade from 1.1.0${secure:+ with TLS}, and restart a service that needs /zk" - <<-\EOT
 		start_over 1.1.0 && each_node 'install_folder $node $node' && begin_writing &&
-		install_reader zk1 &&
+		install_reader zk1 && at zk1 systemctl enable zkfs-backup.timer &&
 		each_node 'operate Upgrade 1 $node && runs_installed_programs $node && all_is_well' &&
-		reader_runs zk1 &&
+		reader_runs zk1 && wait_for 30 'at zk1 grep -x 36 /var/lib/zkfs/backup-due' &&
 		operate Upgrade 2 && reader_runs zk1 &&
 		all_is_well
 	EOT
@@ -735,6 +683,7 @@ EOT
 
 test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
 	at zk1 dpkg -i 1.0.0.deb &&
+	test_equal inactive "$(at zk1 systemctl is-active zkfs-backup-due.timer)" &&
 	runs_installed_programs zk1 &&
 	all_is_well &&
 	at zk1 "set -e; $(example Upgrade | sed 's/^zk1# //; 1a zkfs-install --repair')" &&

@@ -11,6 +11,7 @@ EXTRA_DIST += \
 	%D%/crowd.py \
 	%D%/damage.py \
 	%D%/damage.sh \
+	%D%/day-services.sh \
 	%D%/day.sh \
 	%D%/edits.py \
 	%D%/ensemble-load.py \
