@@ -129,7 +129,8 @@ static bool becomes_ephemeral(const struct renaming *renaming)
 	const struct predecessor *old = renaming->replaced;
 
 	/* With the option ephemeral, the lifetime of a new source is only the default. */
-	if (old && (old->stat.ephemeral_owner || old->fate == PREDECESSOR_BACKED_UP ||
+	if (old && (old->stat.ephemeral_owner ||
+		    (old->fate == PREDECESSOR_BACKED_UP && old->remover.thread != 0) ||
 		    renaming->fs->options->ephemeral))
 		return old->stat.ephemeral_owner != 0;
 	return renaming->stat.ephemeral_owner != 0;
