@@ -108,6 +108,25 @@ test_expect_success SYSTEMD 'a node brings back exactly the services that were r
 	at zk1 "systemctl is-active above && systemctl disable once stopped"
 EOT
 
+test_expect_success SYSTEMD 'a trigger survives a stop of the node, and an unclean stop of a service is final' - <<\EOT
+	at zk1 sh -e <<-\END &&
+		cd /run/systemd/system
+		unit () { printf '[Unit]\nRequiresMountsFor=/zk\n[Service]\n%b\n' "$2" >"$1.service"; }
+		unit triggered 'ExecStart=cat /run/trigger'
+		printf '[Socket]\nListenFIFO=/run/trigger\n' >triggered.socket
+		unit unclean 'ExecStart=sleep infinity\nExecStop=false'
+		systemctl daemon-reload
+		systemctl start triggered.socket unclean
+		systemctl stop unclean
+		systemctl stop zkfs-node
+		echo >/run/trigger
+	END
+	wait_for 30 'at zk1 systemctl is-failed triggered.socket' &&
+	at zk1 systemctl start zkfs-node && reader_runs zk1 &&
+	wait_for 30 'at zk1 systemctl is-active triggered.socket' &&
+	at zk1 systemctl is-failed unclean
+EOT
+
 test_expect_success SYSTEMD 'a boot survives services that precede the node, and a first start that fails' - <<\EOT
 	at zk1 sh -e <<-\END &&
 		cd /etc/systemd/system

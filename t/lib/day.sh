@@ -274,7 +274,9 @@ test_expect_success SYSTEMD "a backup is due by the timer's schedule, even if th
 	is_due_after 97 timer '[Timer]\nOnCalendar=\nOnUnitActiveSec=2d\nRandomizedDelaySec=2d' &&
 	is_due_after 0 timer '[Timer]\nOnCalendar=\nOnBootSec=1h' &&
 	is_due_after 36 timer '[Timer]\nOnCalendar=\nOnCalendar=2001-01-01' &&
-	is_due_after 5 service '[Service]\nEnvironment=ZKFS_BACKUP_DUE_HOURS=5 "OTHER=a b"' &&
+	is_due_after 5 service '[Service]\nEnvironment=ZKFS_BACKUP_DUE_HOURS=5 "OTHER=a b" ZKFS_BACKUP_DIR=/absent' &&
+	is_due_after 5 service '[Service]\nEnvironmentFile=-/etc/own' &&
+	at zk3 "systemctl start zkfs-backup-due && grep -x 5 /var/lib/zkfs/backup-due && test ! -e /absent" &&
 	at zk3 "systemctl disable zkfs-backup.timer && rm /var/lib/zkfs/backup-due"
 EOT
 
