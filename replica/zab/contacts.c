@@ -76,9 +76,21 @@ struct contact *contacts_edit(struct zab *zab, int64_t sid)
 
 /* ---- what the election port tells ---- */
 
-static void note_claim(struct contact *contact, const struct claim *claim)
+static bool is_known_process(const struct contacts *contacts, uint64_t process_id)
 {
-	if (claim->process_id != 0 && claim->process_id != contact->name.process_id)
+	for (size_t i = 0; i < contacts->count; i++)
+		if (contacts->items[i].name.process_id == process_id)
+			return true;
+	return false;
+}
+
+static void note_claim(const struct contacts *contacts, struct contact *contact,
+		       const struct claim *claim)
+{
+	if (claim->process_id == contact->replaced_process)
+		contact->replaced_process = 0;
+	/* An outdated address can lead to another member, whose process replaces nobody. */
+	if (claim->process_id != 0 && !is_known_process(contacts, claim->process_id))
 		contact->replaced_process = contact->name.process_id;
 	contact->may_get_new_id = claim->standing != ZAB_MEMBER && claim->standing != ZAB_FORMING;
 	contact->name = (struct zab_name){
@@ -125,7 +137,7 @@ void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes
 	contact->heard_ms = contact->voted_ms = zab->now_ms;
 	contact->state = notification.state;
 	if (claim_read(notification.rest, &claim))
-		note_claim(contact, &claim);
+		note_claim(&zab->contacts, contact, &claim);
 	else
 		note_vote(contact, &notification);
 }

@@ -141,7 +141,7 @@ static void only_the_same_process_replaces_its_link_at_once(void **state)
 	assert_place_is_with(THIRD);
 }
 
-static void vote_as(uint64_t process_id)
+static void vote_from(int64_t sid, uint64_t process_id)
 {
 	const struct notification vote = {.version = NOTIFICATION_VERSION,
 					  .config = bytes_of_text("")};
@@ -152,8 +152,38 @@ static void vote_as(uint64_t process_id)
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
 	notification_write(&buf, &vote);
 	claim_write(&buf, &claim);
-	zab_notification(rig.zab, SID, buf_bytes(&buf));
+	zab_notification(rig.zab, sid, buf_bytes(&buf));
 	buf_release(&buf);
+}
+
+static void vote_as(uint64_t process_id)
+{
+	vote_from(SID, process_id);
+}
+
+static void a_misdirected_vote_of_another_member_displaces_nobody(void **state)
+{
+	configure(FIVE);
+	lead(3);
+	vote_from(5, 55);
+	vote_as(77);
+	connect_as(MEMBER, 77);
+	vote_as(55);
+	vote_as(77);
+	vote_as(55);
+	assert_place_is_with(MEMBER);
+}
+
+static void a_replaced_process_returns_despite_its_misdirected_vote(void **state)
+{
+	configure(FIVE);
+	lead(3);
+	vote_as(77);
+	vote_as(78);
+	vote_from(5, 77);
+	vote_as(77);
+	connect_as(MEMBER, 77);
+	assert_place_is_with(MEMBER);
 }
 
 static void the_place_follows_the_vote(void **state)
@@ -205,6 +235,8 @@ int main(void)
 		peers_test(a_known_duplicate_does_not_win_by_a_pause),
 		peers_test(a_duplicate_is_forgotten),
 		peers_test(only_the_same_process_replaces_its_link_at_once),
+		peers_test(a_misdirected_vote_of_another_member_displaces_nobody),
+		peers_test(a_replaced_process_returns_despite_its_misdirected_vote),
 		peers_test(the_place_follows_the_vote),
 		peers_test(a_learner_that_cannot_answer_yet_is_replaced_at_once),
 		peers_test(an_observer_master_probes_too),
