@@ -10,6 +10,11 @@
  *	connected, and ended by it	the same: its process was just ending
  *	connected for a while		it is there; unless it calls, it is dialed again
  *	the newer wire comes		the check is dropped, whatever it was at
+ *
+ * A wire from elsewhere than the member's server line may be a clone's, and a settled original
+ * connects only when it is called. So the line is called until one call gets through. That call may
+ * cost a member that has moved or is behind NAT its wire, so a new wire is no reason for another.
+ * The line needs a call again only after the member was out of reach, or has asked for one there.
  */
 #include "replica/peers/peers_impl.h"
 
@@ -55,6 +60,15 @@ static msec_t connect_timeout_ms(const struct peers_election *peers)
 	return timeout_ms > 0 ? timeout_ms : PEERS_CONNECT_TIMEOUT_MS;
 }
 
+static bool is_in_line(const struct quorum_server *server, const char *host, uint16_t port)
+{
+	for (size_t i = 0; server && i < server->address_count; i++)
+		if (server->addresses[i].election_port == port &&
+		    strcmp(server->addresses[i].host, host) == 0)
+			return true;
+	return false;
+}
+
 static void dial(struct peer *peer, bool is_check)
 {
 	msec_t timeout_ms = is_check ? PEERS_CHECK_TIMEOUT_MS : connect_timeout_ms(peer->peers);
@@ -67,13 +81,25 @@ static void dial(struct peer *peer, bool is_check)
 	peer->dial = wire_new(peer->peers, peer);
 	peer->dial->is_check = is_check;
 	peer->dial->election_port = port;
+	peer->dial->is_to_line = is_in_line(peer->server, host, port);
+	if (peer->dial->is_to_line && peer->address_at < peer->called_count)
+		peer->has_reached_line = false;
 	peer->dial->conn = conn_connect(peer->peers->loop, host, port, (uint64_t)timeout_ms,
 					&options, peer->dial);
 }
 
+static bool wants_dial(const struct peer *peer)
+{
+	if (!peer->wire)
+		return peer->is_full || peer->is_called;
+	/* A server that answers no probes would give up its wire for any call. */
+	return peer->server && !peer->has_reached_line && peer->called_count == 0 &&
+	       peer->wire->answers_probes && !peer_is_at_line(peer, peer->wire);
+}
+
 void peer_dial_if_wanted(struct peer *peer)
 {
-	if (peer->wire || peer->dial || !(peer->is_full || peer->is_called))
+	if (peer->dial || !wants_dial(peer))
 		return;
 	if (peer_address_count(peer) == 0)
 		return;
@@ -129,8 +155,14 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 		dial_back(peer);
 		return;
 	}
-	if (peer->wire)
-		return; /* The peer has connected from another address. */
+	if (peer->wire) {
+		/* The peer has connected from another address, so it is not out of reach. */
+		if (++peer->address_at < peer_address_count(peer))
+			peer_dial_if_wanted(peer);
+		else
+			pause_dialing(peer);
+		return;
+	}
 	if (conn_unresolved(conn))
 		note_name(peer, conn_unresolved(conn));
 	if (++peer->address_at < peer_address_count(peer)) {
@@ -144,6 +176,7 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	if (peer->reach != ELECTION_UNREACHABLE)
 		log_info("election", "server %" PRId64 " can't be reached: %s", peer->sid,
 			 explain_failure(conn, error));
+	peer->has_reached_line = false;
 	/* A dial that has waited for its whole timeout needs no long pause after it. */
 	if (error == -ETIMEDOUT)
 		peer->pause_ms = PEERS_REDIAL_MS_MIN;
@@ -156,7 +189,11 @@ static void finish_call(struct wire *wire)
 {
 	struct peer *peer = wire->peer;
 
+	if (wire->is_to_line)
+		peer->has_reached_line = true;
 	if (peer->sid < peer->peers->options.myid) {
+		if (peer->wire)
+			peer_log_return(peer, wire);
 		peer->address_at = 0;
 		if (peer->server)
 			peer->called_count = 0;
@@ -220,6 +257,9 @@ void peer_note_connected(struct conn *conn, void *data)
 		peers_wake_at(peers, wire->begin_ms + PEERS_CHECK_HOLD_MS);
 		return;
 	}
+	/* A login that fails is not repeated while the member has a wire. */
+	if (peer->wire)
+		peer->has_reached_line = true;
 	initiation_write(conn_output(conn), peers->self, peers->options.tells_all_addresses);
 	conn_flush(conn);
 	/* A stranger is called back the way it called: it may have no SASL, or may require it. */

@@ -285,6 +285,8 @@ void peer_adopt(struct peer *peer, struct wire *wire)
 	wire->peer = peer;
 	wire->begin_ms = peers_now_ms(peer->peers);
 	peer->wire = wire;
+	if (peer->server && peer_is_at_line(peer, wire))
+		peer->has_reached_line = true;
 	peer_keep_alive(peer);
 	peer->pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->dial_at_ms = 0;
@@ -493,6 +495,7 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 		return size;
 	}
 	wire_note_frame(wire, frame);
+	peer_dial_if_wanted(peer);
 	peers->events.notification(peer->sid, frame, peers->data);
 	return LENGTH_SIZE + length;
 }
@@ -766,7 +769,7 @@ void peers_election_check(const struct peers_election *peers)
 		ASSERT(peer->sid != peers->options.myid);
 		ASSERT(!peer->wire || peer->wire->peer == peer);
 		ASSERT(!peer->dial || peer->dial->peer == peer);
-		ASSERT(!peer->wire || !peer->dial || peer->sid > peers->options.myid);
+		ASSERT(!peer->wire || !peer->dial || !peer->dial->is_check);
 		ASSERT(!peer->dial || !peer->dial->is_held || peer->dial->is_check);
 		ASSERT(!peer->has_called || peer->dial);
 		ASSERT(peer->server || peer->wire || peer->dial);

@@ -33,6 +33,7 @@ struct wire {
 	uint64_t number;       /* conn_number; 0: it is not connected yet */
 	msec_t begin_ms;       /* when it was dialed, accepted, or became its peer's */
 	bool is_check;
+	bool is_to_line;               /* It was dialed to an address of the server line. */
 	bool is_held;                  /* a check that is connected */
 	struct peers_sasl *sasl;       /* NULL: nobody asks who it is, or all is said */
 	bool had_sasl;                 /* accepted: it has authenticated */
@@ -78,6 +79,7 @@ struct peer {
 	bool is_name_unknown;  /* the name did not resolve, and that was logged */
 	bool is_called;        /* it is to be dialed, whether there is a message or not */
 	bool has_called;       /* while it was being dialed, which may fail, or take long */
+	bool has_reached_line; /* The server line needs no further call (peers_dial.c). */
 	msec_t dial_at_ms;     /* not before that */
 	msec_t pause_ms;       /* behind the next round of dialing */
 	msec_t lost_pause_ms;  /* before the dialing behind the next lost wire */
@@ -141,6 +143,8 @@ void peer_keep_alive(struct peer *peer);
 
 /* Whether the wire's other end is known to be at an address of the member's server line. */
 bool peer_is_at_line(const struct peer *peer, const struct wire *wire);
+/* Log that wire, which is at the line, replaces the peer's wire from elsewhere. */
+void peer_log_return(const struct peer *peer, const struct wire *wire);
 /* True: the peer's wire is being probed, and peer->newcomer describes the accepted wire. */
 bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 		      const struct initiation *initiation);
@@ -153,7 +157,7 @@ void peer_drop_newcomer(struct peer *peer, const char *why);
 /* ---- peers_dial.c ---- */
 
 size_t peer_address_count(const struct peer *peer);
-/* Dial if there is no connection, but a message or a call. */
+/* Dial if there is no connection, but a message or a call; or if the line needs a call. */
 void peer_dial_if_wanted(struct peer *peer);
 /* Answer the peer's call (peer->called), which names an address. */
 void peer_dial_back(struct peer *peer);

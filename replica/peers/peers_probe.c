@@ -11,11 +11,13 @@
  * connection from elsewhere without a probe, and then keeps its own by answering probes. An address
  * alone refuses nobody, because a member may have moved or be behind NAT.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "replica/peers/peers_impl.h"
 #include "replica/zab/duplicate.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
 
@@ -64,13 +66,20 @@ bool peer_is_at_line(const struct peer *peer, const struct wire *wire)
 	return false;
 }
 
+void peer_log_return(const struct peer *peer, const struct wire *wire)
+{
+	log_info("election",
+		 "server %" PRId64
+		 " at its configured address, %s, replaces the connection with %s",
+		 peer->sid, conn_peer(wire->conn), conn_peer(peer->wire->conn));
+}
+
 /* A server of another ensemble must not keep the real member out. */
 static bool may_keep_wire(const struct peer *peer)
 {
 	const struct peers_election *peers = peer->peers;
 
-	return peer->server && peer->wire && peer->wire->answers_probes &&
-	       !peers->events.is_foreign(peer->sid, peers->data);
+	return peer->wire->answers_probes && !peers->events.is_foreign(peer->sid, peers->data);
 }
 
 bool peer_begin_probe(struct peer *peer, const struct wire *wire,
@@ -78,9 +87,13 @@ bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 {
 	struct newcomer *newcomer = peer->newcomer;
 
-	if (!may_keep_wire(peer))
+	if (!peer->server || !peer->wire)
 		return false;
-	if (peer_is_at_line(peer, wire) && !peer_is_at_line(peer, peer->wire))
+	if (peer_is_at_line(peer, wire) && !peer_is_at_line(peer, peer->wire)) {
+		peer_log_return(peer, wire);
+		return false;
+	}
+	if (!may_keep_wire(peer))
 		return false;
 	if (!newcomer) {
 		newcomer = peer->newcomer = mem_zalloc(sizeof(*newcomer));
@@ -108,9 +121,9 @@ static void refuse_newcomer(struct peer *peer)
 	struct peers_election *peers = peer->peers;
 	struct wire *wire = peer->wire;
 
+	if (wire->refused_ms == 0 || peers_now_ms(peers) - wire->refused_ms >= DUPLICATE_MEMORY_MS)
+		wire->first_refused_ms = peers_now_ms(peers);
 	wire->refused_ms = peers_now_ms(peers);
-	if (wire->first_refused_ms == 0)
-		wire->first_refused_ms = wire->refused_ms;
 	if (has_duplicate(wire))
 		peers->events.duplicate(peer->sid, conn_peer(wire->conn), peer->newcomer->address,
 					peers->data);

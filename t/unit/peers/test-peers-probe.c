@@ -1,4 +1,5 @@
 /* Two servers with one ID connect to the election port (replica/peers/peers_probe.c). */
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -7,11 +8,12 @@
 #include "replica/quorum/claim.h"
 #include "replica/zab/duplicate.h"
 #include "src/base/endian.h"
+#include "src/base/log.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/lib/raw-socket.h"
 #include "t/unit/peers/peers-fixture.h"
 
-enum { SID = 7, PROBE_SIZE = 28 };
+enum { SID = 7, LOWER_SID = 1, PROBE_SIZE = 28 };
 
 static int connect_peer(struct fixture *f)
 {
@@ -21,17 +23,14 @@ static int connect_peer(struct fixture *f)
 	return fd;
 }
 
-/* The server starts, and the member connects and votes. */
-static int begin(struct fixture *f, uint64_t process_id)
+static int vote_on(struct fixture *f, int fd, uint64_t process_id)
 {
 	const struct notification vote = {.version = NOTIFICATION_VERSION,
 					  .config = bytes_of_text("")};
 	const struct claim claim = {.version = bytes_of_text("test"), .process_id = process_id};
 	struct buf buf;
-	int fd;
 
-	start(f);
-	fd = connect_peer(f);
+	f->frame_count = 0;
 	buf_init(&buf, 4096);
 	put_u32(&buf, 0);
 	notification_write(&buf, &vote);
@@ -42,6 +41,13 @@ static int begin(struct fixture *f, uint64_t process_id)
 	turn_until(f, f->frame_count == 1);
 	buf_reset(&f->seen);
 	return fd;
+}
+
+/* The server starts, and the member connects and votes. */
+static int begin(struct fixture *f, uint64_t process_id)
+{
+	start(f);
+	return vote_on(f, connect_peer(f), process_id);
 }
 
 static int connect_second(struct fixture *f)
@@ -183,6 +189,134 @@ static void the_configured_port_on_another_host_is_not_enough(void **state)
 	close(member);
 }
 
+static void a_replacement_without_a_probe_is_logged(void **state)
+{
+	struct fixture *f = *state;
+	int clone = begin(f, 1), original = connect_from_line(f), saved = dup(STDERR_FILENO);
+	FILE *log = tmpfile();
+	char text[1024] = "";
+
+	assert_non_null(log);
+	assert_true(dup2(fileno(log), STDERR_FILENO) >= 0);
+	log_set_level(LOG_LEVEL_INFO);
+	expect_replaced(f, clone, original);
+	assert_true(dup2(saved, STDERR_FILENO) >= 0);
+	close(saved);
+	assert_true(pread(fileno(log), text, sizeof(text) - 1, 0) > 0);
+	assert_int_equal(fclose(log), 0);
+	assert_non_null(strstr(text, "server 7 at its configured address, /127.0.0.1:"));
+	assert_non_null(strstr(text, "replaces the connection with /127.0.0.1:"));
+}
+
+static void pass_redial_time(struct fixture *f)
+{
+	msec_t end_ms = loop_now_ms(&f->loop) + 4 * (msec_t)PEERS_REDIAL_MS_MIN;
+
+	turn_until(f, loop_now_ms(&f->loop) >= end_ms);
+}
+
+static int expect_call(struct fixture *f, int listener)
+{
+	int fd = peer_accepts(f, listener);
+
+	peer_sees_initiation(f, fd);
+	return fd;
+}
+
+static void expect_no_call(struct fixture *f, int64_t sid)
+{
+	pass_redial_time(f);
+	assert_true(accept(f->listeners[at(sid)], NULL, NULL) < 0);
+}
+
+static void the_configured_address_is_called_until_it_is_reached(void **state)
+{
+	struct fixture *f = *state;
+	int clone = begin(f, 1);
+
+	pass_redial_time(f);
+	peer_listens(f, SID);
+	peer_sees_the_end(f, expect_call(f, f->listeners[at(SID)]));
+	assert_int_equal(f->unreachable_count, 0);
+	expect_replaced(f, clone, connect_from_line(f));
+}
+
+static void a_member_behind_nat_is_called_once_even_if_it_reconnects(void **state)
+{
+	struct fixture *f = *state;
+	int first, second;
+
+	peer_listens(f, SID);
+	first = begin(f, 1);
+	close(expect_call(f, f->listeners[at(SID)]));
+	second = vote_on(f, connect_peer(f), 1);
+	expect_no_call(f, SID);
+	close(first);
+	close(second);
+}
+
+static void an_older_server_behind_nat_is_not_called(void **state)
+{
+	int member;
+
+	peer_listens(*state, SID);
+	member = begin(*state, 0);
+	expect_no_call(*state, SID);
+	close(member);
+}
+
+static void ask_for_call(struct fixture *f, uint16_t port)
+{
+	int fd = peer_connects(f);
+
+	peer_initiates(fd, LOWER_SID, port);
+	peer_sees_the_end(f, fd);
+}
+
+static int connect_lower_from_elsewhere(struct fixture *f)
+{
+	uint16_t port = raw_free_port();
+	int listener = raw_listen(port), fd;
+
+	ask_for_call(f, port);
+	fd = expect_call(f, listener);
+	close(listener);
+	return vote_on(f, fd, 1);
+}
+
+static void a_slow_call_that_gave_way_to_a_clone_is_repeated(void **state)
+{
+	struct fixture *f = *state;
+	uint16_t port = (uint16_t)f->servers[at(LOWER_SID)].addresses[0].election_port;
+	int fillers[ACCEPTED_MAX], dead = listen_and_be_dead(f, LOWER_SID, fillers);
+	int clone, original;
+
+	start(f);
+	ask_for_call(f, port);
+	clone = connect_lower_from_elsewhere(f);
+	close_dead(dead, fillers);
+	peer_listens(f, LOWER_SID);
+	original = expect_call(f, f->listeners[at(LOWER_SID)]);
+	peer_sees_the_end(f, clone);
+	close(original);
+}
+
+static void a_listener_at_the_old_address_disturbs_a_moved_member_once(void **state)
+{
+	struct fixture *f = *state;
+	int member, wrong;
+
+	peer_listens(f, LOWER_SID);
+	start(f);
+	member = connect_lower_from_elsewhere(f);
+	wrong = expect_call(f, f->listeners[at(LOWER_SID)]);
+	peer_sees_the_end(f, member);
+	member = connect_lower_from_elsewhere(f);
+	expect_no_call(f, LOWER_SID);
+	close(wrong);
+	close(member);
+}
+
 static void an_older_server_gets_no_probe(void **state)
 {
 	int member = begin(*state, 0);
@@ -255,6 +389,12 @@ int main(void)
 		TEST(a_stalled_server_reads_before_it_decides),
 		TEST(the_server_at_the_configured_address_needs_no_probe),
 		TEST(the_configured_port_on_another_host_is_not_enough),
+		TEST(a_replacement_without_a_probe_is_logged),
+		TEST(the_configured_address_is_called_until_it_is_reached),
+		TEST(a_member_behind_nat_is_called_once_even_if_it_reconnects),
+		TEST(an_older_server_behind_nat_is_not_called),
+		TEST(a_slow_call_that_gave_way_to_a_clone_is_repeated),
+		TEST(a_listener_at_the_old_address_disturbs_a_moved_member_once),
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),
