@@ -157,6 +157,8 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	}
 	if (peer->wire) {
 		/* The peer has connected from another address, so it is not out of reach. */
+		if (conn_insecure(conn))
+			peer->has_reached_line = true;
 		if (++peer->address_at < peer_address_count(peer))
 			peer_dial_if_wanted(peer);
 		else
@@ -176,7 +178,9 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	if (peer->reach != ELECTION_UNREACHABLE)
 		log_info("election", "server %" PRId64 " can't be reached: %s", peer->sid,
 			 explain_failure(conn, error));
-	peer->has_reached_line = false;
+	/* A proxy that accepts each call and then closes it would take the wire again and again. */
+	if (conn_number(conn) == 0)
+		peer->has_reached_line = false;
 	/* A dial that has waited for its whole timeout needs no long pause after it. */
 	if (error == -ETIMEDOUT)
 		peer->pause_ms = PEERS_REDIAL_MS_MIN;
@@ -347,6 +351,7 @@ void peer_lose(struct peer *peer, msec_t lasted_ms, int error)
 	if (lasted_ms > PEERS_REDIAL_MS_MAX)
 		peer->lost_pause_ms = PEERS_REDIAL_MS_MIN;
 	peer->address_at = 0;
+	peer->pause_ms = PEERS_REDIAL_MS_MIN; /* Calls to the line may have raised it. */
 	wire_drop(peer->dial, "a check replaces it");
 	dial(peer, true);
 }

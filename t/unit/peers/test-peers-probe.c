@@ -317,6 +317,22 @@ static void a_listener_at_the_old_address_disturbs_a_moved_member_once(void **st
 	close(member);
 }
 
+static void a_proxy_without_a_backend_disturbs_a_moved_member_once(void **state)
+{
+	struct fixture *f = *state;
+	int member;
+
+	peer_listens(f, LOWER_SID);
+	start(f);
+	member = connect_lower_from_elsewhere(f);
+	close(expect_call(f, f->listeners[at(LOWER_SID)]));
+	peer_sees_the_end(f, member);
+	close(peer_accepts(f, f->listeners[at(LOWER_SID)])); /* This is the check. */
+	member = connect_lower_from_elsewhere(f);
+	expect_no_call(f, LOWER_SID);
+	close(member);
+}
+
 static void an_older_server_gets_no_probe(void **state)
 {
 	int member = begin(*state, 0);
@@ -395,6 +411,7 @@ int main(void)
 		TEST(an_older_server_behind_nat_is_not_called),
 		TEST(a_slow_call_that_gave_way_to_a_clone_is_repeated),
 		TEST(a_listener_at_the_old_address_disturbs_a_moved_member_once),
+		TEST(a_proxy_without_a_backend_disturbs_a_moved_member_once),
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),
