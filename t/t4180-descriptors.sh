@@ -214,7 +214,13 @@ test_expect_success 'sessions borrow the descriptors that HTTP does not use, and
 	del visitors[1:]
 	wait_until(lambda: limit(visitors[0]) == 846)
 	assert fill() == 854, len(sessions)
-	assert visit(8) and not visit(9)
+	flood = [http.client.HTTPConnection("127.0.0.1", int(args[0]), source_address=("127.0.0.2", 0))
+	         for _ in range(20)]
+	assert all(map(limit, flood + visitors))
+	for visitor in flood:
+	    visitor.close()
+	wait_until(lambda: visit(8))
+	assert not visit(9)
 	del sessions[700:]
 	wait_until(lambda: visit(28))
 	END

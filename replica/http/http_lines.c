@@ -91,25 +91,38 @@ static size_t count_lines_of(const struct http *http, const char *host)
 	return count;
 }
 
+/* Return the oldest line that may be ended, or NULL. A host of NULL stands for any. */
+static struct line *find_oldest(const struct http *http, const char *host)
+{
+	list_for_each (&http->lines, at) {
+		struct line *line = list_item(at, struct line, link);
+
+		if (!line->is_ended && !line->is_held && (!host || strcmp(line->host, host) == 0))
+			return line;
+	}
+	return NULL;
+}
+
 /*
  * Whoever says a request letter by letter, or nothing, or does not read its answer, keeps its place
  * only while nobody else wants one: the line on which nothing new has begun for longest goes. So
  * however many do that, a request that comes at once is answered.
+ *
+ * A loan can leave fewer lines than one host may have. A host with half of them displaces its own.
  */
-static void make_room(struct http *http)
+static void make_room(struct http *http, const char *host)
 {
 	size_t count_max = lines_max(http) - atomic_load(&http->lent_count);
+	struct line *line = NULL;
 
 	if (http->line_count <= count_max)
 		return;
-	list_for_each (&http->lines, at) {
-		struct line *line = list_item(at, struct line, link);
-
-		if (line->is_ended || line->is_held)
-			continue;
+	if (2 * count_lines_of(http, host) >= count_max)
+		line = find_oldest(http, host);
+	if (!line)
+		line = find_oldest(http, NULL);
+	if (line)
 		end_line(http, line, LIMIT_HTTP_CONNECTIONS, count_max);
-		return;
-	}
 }
 
 void http_hold_line(struct http *http, struct MHD_Connection *connection, bool is_held)
@@ -168,7 +181,7 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 	if (count_lines_of(http, line->host) >= HTTP_CONNECTIONS_OF_ONE_MAX)
 		end_line(http, line, LIMIT_HTTP_HOST_CONNECTIONS, HTTP_CONNECTIONS_OF_ONE_MAX);
 	else
-		make_room(http);
+		make_room(http, line->host);
 	list_append(&http->lines, &line->link);
 	*socket_context = line;
 }
