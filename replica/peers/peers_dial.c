@@ -15,6 +15,7 @@
  * connects only when it is called. So the line is called until one call gets through. That call may
  * cost a member that has moved or is behind NAT its wire, so a new wire is no reason for another.
  * The line needs a call again only after the member was out of reach, or has asked for one there.
+ * The loss of such a call before its first vote is no reason: only a proxy may have been there.
  */
 #include "replica/peers/peers_impl.h"
 
@@ -157,8 +158,6 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	}
 	if (peer->wire) {
 		/* The peer has connected from another address, so it is not out of reach. */
-		if (conn_insecure(conn))
-			peer->has_reached_line = true;
 		if (++peer->address_at < peer_address_count(peer))
 			peer_dial_if_wanted(peer);
 		else
@@ -179,7 +178,7 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 		log_info("election", "server %" PRId64 " can't be reached: %s", peer->sid,
 			 explain_failure(conn, error));
 	/* A proxy that accepts each call and then closes it would take the wire again and again. */
-	if (conn_number(conn) == 0)
+	if (!peer->is_displaced)
 		peer->has_reached_line = false;
 	/* A dial that has waited for its whole timeout needs no long pause after it. */
 	if (error == -ETIMEDOUT)
@@ -196,8 +195,10 @@ static void finish_call(struct wire *wire)
 	if (wire->is_to_line)
 		peer->has_reached_line = true;
 	if (peer->sid < peer->peers->options.myid) {
-		if (peer->wire)
+		if (peer->wire) {
 			peer_log_return(peer, wire);
+			peer->is_displaced = true;
+		}
 		peer->address_at = 0;
 		if (peer->server)
 			peer->called_count = 0;

@@ -80,6 +80,7 @@ struct peer {
 	bool is_called;        /* it is to be dialed, whether there is a message or not */
 	bool has_called;       /* while it was being dialed, which may fail, or take long */
 	bool has_reached_line; /* The server line needs no further call (peers_dial.c). */
+	bool is_displaced;     /* A call to the line took the wire, and no vote has come since. */
 	msec_t dial_at_ms;     /* not before that */
 	msec_t pause_ms;       /* behind the next round of dialing */
 	msec_t lost_pause_ms;  /* before the dialing behind the next lost wire */

@@ -9,6 +9,7 @@
 #include "replica/zab/duplicate.h"
 #include "src/base/endian.h"
 #include "src/base/log.h"
+#include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/lib/raw-socket.h"
 #include "t/unit/peers/peers-fixture.h"
@@ -317,6 +318,20 @@ static void a_listener_at_the_old_address_disturbs_a_moved_member_once(void **st
 	close(member);
 }
 
+/* A proxy without a backend closes each connection, until the member is reported as unreachable. */
+static void close_all_calls(struct fixture *f)
+{
+	size_t count = f->unreachable_count;
+
+	for (uint64_t begin_ms = uv_hrtime() / 1000000; f->unreachable_count == count;) {
+		int fd;
+
+		turn(f, begin_ms);
+		while ((fd = accept(f->listeners[at(LOWER_SID)], NULL, NULL)) >= 0)
+			close(fd);
+	}
+}
+
 static void a_proxy_without_a_backend_disturbs_a_moved_member_once(void **state)
 {
 	struct fixture *f = *state;
@@ -325,12 +340,53 @@ static void a_proxy_without_a_backend_disturbs_a_moved_member_once(void **state)
 	peer_listens(f, LOWER_SID);
 	start(f);
 	member = connect_lower_from_elsewhere(f);
-	close(expect_call(f, f->listeners[at(LOWER_SID)]));
+	close_all_calls(f);
 	peer_sees_the_end(f, member);
-	close(peer_accepts(f, f->listeners[at(LOWER_SID)])); /* This is the check. */
 	member = connect_lower_from_elsewhere(f);
 	expect_no_call(f, LOWER_SID);
 	close(member);
+}
+
+static void a_second_address_that_refuses_does_not_change_that(void **state)
+{
+	struct fixture *f = *state;
+	struct quorum_server *server = &f->servers[at(LOWER_SID)];
+
+	server->addresses[server->address_count++] = (struct quorum_address){
+		.host = mem_strdup("127.0.0.1"), .election_port = raw_free_port()};
+	a_proxy_without_a_backend_disturbs_a_moved_member_once(state);
+}
+
+static void a_member_whose_proxy_failed_is_called_when_a_clone_returns(void **state)
+{
+	struct fixture *f = *state;
+	int clone, original;
+
+	peer_listens(f, LOWER_SID);
+	start(f);
+	for (int i = 0; i < 2; i++) {
+		clone = connect_lower_from_elsewhere(f);
+		original = vote_on(f, expect_call(f, f->listeners[at(LOWER_SID)]), 2);
+		peer_sees_the_end(f, clone);
+		close(original);
+		close_all_calls(f);
+	}
+}
+
+static void failed_calls_to_the_old_address_do_not_delay_a_reconnection(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1);
+	msec_t end_ms = loop_now_ms(&f->loop) + PEERS_REDIAL_MS_MAX;
+
+	turn_until(f, loop_now_ms(&f->loop) >= end_ms);
+	close(member);
+	turn_until(f, f->unreachable_count == 1);
+	end_ms = loop_now_ms(&f->loop) + PEERS_REDIAL_MS_MAX * 3 / 4;
+	peer_listens(f, SID);
+	sends(f, SID, "vote");
+	close(expect_call(f, f->listeners[at(SID)]));
+	assert_true(loop_now_ms(&f->loop) < end_ms);
 }
 
 static void an_older_server_gets_no_probe(void **state)
@@ -412,6 +468,9 @@ int main(void)
 		TEST(a_slow_call_that_gave_way_to_a_clone_is_repeated),
 		TEST(a_listener_at_the_old_address_disturbs_a_moved_member_once),
 		TEST(a_proxy_without_a_backend_disturbs_a_moved_member_once),
+		TEST(a_second_address_that_refuses_does_not_change_that),
+		TEST(a_member_whose_proxy_failed_is_called_when_a_clone_returns),
+		TEST(failed_calls_to_the_old_address_do_not_delay_a_reconnection),
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),
