@@ -122,7 +122,7 @@ struct handle {
 	bool released;             /* by the kernel */
 	struct list released_link; /* in files->released */
 
-	/* Who has opened it, and how: */
+	/* These fields describe the opener and its open call. */
 	bool writable;
 	enum handle_origin origin;
 	enum handle_name name;

@@ -30,7 +30,7 @@ enum {
 	DUPLICATE_PROBE_MS = 200,
 	/* This server may have been stalled itself, so it then reads its sockets for this long. */
 	DUPLICATE_LAST_LOOK_MS = 50,
-	/* A refusal counts for this long. Apache's server may try only once a minute. */
+	/* A refusal expires after this time. Apache's server may try only once a minute. */
 	DUPLICATE_MEMORY_MS = 65000,
 };
 
