@@ -398,7 +398,7 @@ test_expect_success 'Tab does not list a huge directory' - <<\EOT
 	with_lib "$PYTHON" "$srcdir/t/lib/huge.py" fill "$server_port" /huge 100000 10 &&
 	zkcli -q create /huge/child &&
 	test_status 1 typed 'get /huge/c\t\n|\x04' &&
-	zkcli -q deleteall /huge
+	timeout 180 "$builddir/zkcli" -server "$server_addr" -q deleteall /huge
 EOT
 
 test_expect_success 'the next run has the history, from a private file without credentials' - <<\EOT
