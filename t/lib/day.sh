@@ -145,9 +145,9 @@ EOT
 . "$srcdir/t/lib/day-services.sh"
 
 test_expect_success 'a node ignores SIGHUP' - <<\EOT
-	at zk2 "pgrep zkfs && pkill -HUP zkfs" >before &&
+	at zk2 "pgrep -x 'zkfsd?' && pkill -HUP -x 'zkfsd?'" >before &&
 	all_is_well &&
-	at zk2 pgrep zkfs | test_cmp before -
+	at zk2 "pgrep -x 'zkfsd?'" | test_cmp before -
 EOT
 
 ask_prometheus () {
@@ -614,7 +614,7 @@ run_in_place () {
 
 runs_installed_programs () {
 	wait_for 60 "mount_says $1 replica_pid" &&
-	at "$1" 'for pid in $(pgrep zkfs); do readlink /proc/$pid/exe; done' | sort -u >programs &&
+	at "$1" 'for pid in $(pgrep -x "zkfsd?"); do readlink /proc/$pid/exe; done' | sort -u >programs &&
 	test_equal "/usr/bin/zkfs /usr/bin/zkfsd" "$(paste -sd ' ' programs)"
 }
 
