@@ -106,6 +106,10 @@ test_expect_success 'the pauses after failed elections do not keep the voters ap
 	"$simulator" --seed 679462130 --story reconfigured
 '
 
+test_expect_success 'a paused observer may enter an epoch whose leader has since truncated its log' '
+	"$simulator" --seed 935874232 --story new
+'
+
 test_expect_success 'a run of no seeds is refused' '
 	test_fails_with usage "$simulator" --seeds 0
 '

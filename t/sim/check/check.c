@@ -321,8 +321,8 @@ void sim_check_serving(struct sim_check *check, int64_t sid, enum zab_state stat
 }
 
 /*
- * What a log holds of epochs before must be what the leader's holds. As long as that leader's disk
- * is of this epoch: later its log may be cut.
+ * A log must agree with the leader's log about all earlier epochs. This holds until that leader
+ * accepts a later epoch, whose leader may truncate its log before it changes its current epoch.
  */
 static void check_same_log(struct sim_check *check, int64_t sid, uint32_t number, int64_t leader)
 {
@@ -330,7 +330,7 @@ static void check_same_log(struct sim_check *check, int64_t sid, uint32_t number
 	const struct sim_generation *own = &check->servers[sid].disk->valid;
 	const struct sim_generation *its = &disk->valid;
 
-	if (disk->current_epoch != number || its->row_count == 0)
+	if (disk->current_epoch != number || disk->accepted_epoch != number || its->row_count == 0)
 		return;
 	for (size_t i = 0; i < own->row_count; i++) {
 		zxid_t zxid = own->rows[i].zxid;
