@@ -100,4 +100,28 @@ test_expect_success RELEASED 'a server that ignores the limit sends the list to 
 	cli deleteall /top && ! zk exists /top
 '
 
+# The burst fills the queue of events, so the mount leaves out those of /w until it has drained.
+test_expect_success INOTIFYWAIT 'a multi makes an open file a directory while the queue is full' - <<\EOT
+	start_zkfsd crowded &&
+	lines "create /burst" "create /w" "create /w/f value" | cli &&
+	(unset ZKFS_CHECK && mount_in_background full) &&
+	watch held -e delete_self full/burst &&
+	watch out -e create -e delete full/w &&
+	{ exec 4<full/w/f; } &&
+	hold_notifier full &&
+	fill /burst 101000 10 && sync full &&
+	zk run <<-\END &&
+	from kazoo.protocol.serialization import SetData
+	multi = zk.transaction()
+	multi.operations.append(SetData("/w/f", None, -1))
+	multi.create(f"/w/f/{0:032}__lock__{0:010}")
+	assert not any(isinstance(result, Exception) for result in multi.commit())
+	END
+	wait_for 30 'test -d full/w/f' &&
+	{ exec 4<&-; } &&
+	kill -s CONT $notifier &&
+	wait_for 30 'grep "^DELETE full/w/f$" out' &&
+	wait_for 240 'grep "^CREATE,ISDIR full/w/f$" out'
+EOT
+
 test_done
