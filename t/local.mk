@@ -142,6 +142,7 @@ SH_TESTS = \
 	%D%/t3600-model.sh \
 	%D%/t3601-generated.sh \
 	%D%/t3602-mutations.sh \
+	%D%/t3603-generated-cases.sh \
 	%D%/t3610-exactly-once.sh \
 	%D%/t3620-lost-replies.sh \
 	%D%/t3700-past.sh \
@@ -198,6 +199,7 @@ SH_TESTS = \
 	%D%/t4390-operations.sh \
 	%D%/t4391-day.sh \
 	%D%/t4392-securing.sh \
+	%D%/t4393-three-nodes.sh \
 	%D%/t4394-examples.sh \
 	%D%/t4396-manual-lists.sh \
 	%D%/t4400-life.sh \

@@ -11,7 +11,9 @@ EXTRA_DIST += \
 	%D%/crowd.py \
 	%D%/damage.py \
 	%D%/damage.sh \
+	%D%/day-hosts.sh \
 	%D%/day-services.sh \
+	%D%/day-start.sh \
 	%D%/day.sh \
 	%D%/edits.py \
 	%D%/ensemble-load.py \
