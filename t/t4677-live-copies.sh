@@ -13,6 +13,8 @@ prereq_BIRTH_TIME () {
 	test "$(stat -c %W .)" != 0 || { echo 'the file system has no birth times'; return 1; }
 }
 
+prereq_STRACE () { needs_program strace; }
+
 zkfsd () {
 	"$builddir/zkfsd" "$@"
 }
@@ -174,7 +176,7 @@ test_expect_success BIRTH_TIME 'a server with a dataLogDir finds the log of a co
 	write_zoo_cfg apart "dataLogDir=$PWD/logs" &&
 	copy_of at1 at2/last-logged && move_apart &&
 	serves_up_to apart step1 && test_grep "lacks the writes" apart/log &&
-	copy_of at2 at1/tree.* at3/state.* && chmod 700 $store && move_apart &&
+	copy_of at2 at1/tree.* at3/state.* at3/last-logged && chmod 700 $store && move_apart &&
 	zkfsd --check apart/zoo.cfg >/dev/null && serves_up_to apart step2 &&
 	test_grep "is missing.*is a copy" apart/log && test_equal 700 "$(stat -c %a logs/zkfs-1)"
 '
@@ -192,6 +194,42 @@ test_expect_success 'an old segment beside the data is not taken for the log' '
 	copy_of at3 && move_apart && serves_up_to apart step3 &&
 	rm -r logs/zkfs-1 && cp at2/log.*.0*.db apart/data/zkfs-1 && serves_up_to apart step3 &&
 	test_grep "had no log, and gets a new one" apart/log
+'
+
+test_expect_success 'nor is it with an old last-logged, but the advice keeps its writes' '
+	copy_of at2 at1/tree.* at3/state.* && move_apart &&
+	test_status 2 zkfsd --check apart/zoo.cfg &&
+	refuses "logs/zkfs-1 is missing" -f apart/zoo.cfg &&
+	follow_advice err >report && test_grep 0x6e report
+'
+
+# killed_at CALL FILE: the server "apart" is killed before that system call for that file.
+killed_at () {
+	! timeout 60 strace -f -o trace -P "$PWD/apart/data/zkfs-1/$2" -e inject="/^$1:signal=KILL" \
+		"$builddir/zkfsd" -f apart/zoo.cfg &&
+	test_grep "killed by SIGKILL" trace
+}
+
+test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill at any file' - <<\EOT
+	write_zoo_cfg unused && start_zkfsd unused && cp -a unused/data/zkfs-1 unwritten &&
+	fill unused 100 && zk "create /step3" && kill_member unused &&
+	for sources in "at2 at3/log.*.0* seed/data/zkfs-1/last-logged" \
+		"unwritten unused/data/zkfs-1/log.* unused/data/zkfs-1/last-logged"
+	do
+		copy_of $sources &&
+		for moving in $(cd $store && echo log.*.0*.db log.*.0*-wal last-logged)
+		do
+			copy_of $sources && move_apart && killed_at rename $moving &&
+			serves_up_to apart step3 && ! ls apart/data/zkfs-1/last-logged || return 1
+		done
+	done
+EOT
+
+test_expect_success STRACE 'a kill during the move does not hide that a log has lost commits' '
+	rm -r apart logs/zkfs-1 && write_zoo_cfg apart && start_zkfsd apart &&
+	zk "create /step1" && keep apart shorter && zk "create /step2" && kill_member apart &&
+	cp shorter/log.* shorter/tree.* apart/data/zkfs-1 && echo "dataLogDir=$PWD/logs" >>apart/zoo.cfg &&
+	killed_at pwrite state.db-wal && refuses "had been logged" -f apart/zoo.cfg
 '
 
 test_expect_success ROOT,TMPFS 'a log that moves to another file system does not become a copy' '

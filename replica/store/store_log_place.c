@@ -37,15 +37,21 @@ static bool has_segment(const struct store_dir *dir, const struct store_state_ro
 	return has;
 }
 
-/* A copy may lack its newest segment. Without last-logged, an older one is only a leftover. */
-static bool is_log_beside_data(const struct store_dir *dir, const struct store_state_row *row)
+/*
+ * A copy may lack the segment that state.db names, or state.db may name none yet. Then last-logged
+ * tells whether the files beside the data are the log, or only left over from an earlier move.
+ */
+bool store_log_place_must_move(const struct store_dir *dir, const struct store_state_row *row)
 {
 	struct store_dir beside = beside_data(dir);
 
-	if (dir->log_fd == dir->data_fd)
+	if (has_segment(dir, row))
 		return false;
-	return has_segment(&beside, row) || (disk_exists_in(dir->data, STORE_POSITION_FILE) &&
-					     store_dir_has_log(&beside, row->generation));
+	if (has_segment(&beside, row))
+		return true;
+	return store_position_is_current(&beside, row) &&
+	       (store_dir_has_log(&beside, row->generation) ||
+		store_dir_has_log(dir, row->generation));
 }
 
 static int copy_bytes(int from, int to)
@@ -181,12 +187,14 @@ static int move_position(const struct store_dir *dir, struct store_state_db *sta
 	return error ? error : store_position_remove(&beside, ret_error);
 }
 
-/* Oldest first: as long as the newest is with the data, the log is not moved. */
+/* last-logged and the segment that state.db names move last, so an interrupted move continues. */
 static int move_log(const struct store_dir *dir, struct store_state_db *state,
 		    struct error *ret_error)
 {
 	const uint32_t generation = state->row.generation;
 	struct store_dir beside = beside_data(dir);
+	const zxid_t named_zxid = state->row.segment_zxid;
+	const bool has_named = has_segment(&beside, &state->row);
 	zxid_t *first_zxids;
 	size_t count;
 	int error;
@@ -199,9 +207,12 @@ static int move_log(const struct store_dir *dir, struct store_state_db *state,
 	if (!state->row.log_ends)
 		error = move_spares(dir, generation, ret_error);
 	for (size_t i = 0; !error && i < count; i++)
-		error = move_segment(&beside, dir, generation, first_zxids[i], ret_error);
+		if (!has_named || first_zxids[i] != named_zxid)
+			error = move_segment(&beside, dir, generation, first_zxids[i], ret_error);
 	free(first_zxids);
-	return error ? error : move_position(dir, state, ret_error);
+	if (!error)
+		error = move_position(dir, state, ret_error);
+	return error ? error : move_segment(&beside, dir, generation, named_zxid, ret_error);
 }
 
 /* ---- a log that is lost ---- */
@@ -215,7 +226,8 @@ int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bo
 		return 0;
 	if (disk_exists_in(dir->data, STORE_POSITION_FILE))
 		return error_set(ret_error, -EBADMSG,
-				 "%s is missing: restore it, or correct dataLogDir; if the log was "
+				 "%s is missing: restore it, or correct dataLogDir; if it is "
+				 "permanently lost, see dataLogDir in zoo.cfg(5); if the log was "
 				 "beside state.db, " STORE_SALVAGE_ADVICE,
 				 dir->log, dir->data);
 	return error_set(ret_error, -EBADMSG,
@@ -290,14 +302,14 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 	int error = 0;
 
 	*ret_place = STORE_LOG_IN_PLACE;
-	if (!dir->lacks_log && (row->segment_zxid == 0 || has_segment(dir, row)))
-		return 0;
-	if (is_log_beside_data(dir, row)) {
+	if (dir->log_fd != dir->data_fd && store_log_place_must_move(dir, row)) {
 		*ret_place = STORE_LOG_MOVED;
 		if (dir->lacks_log)
 			error = store_dir_make_log(dir, ret_error);
 		return error ? error : move_log(dir, state, ret_error);
 	}
+	if (!dir->lacks_log && (row->segment_zxid == 0 || has_segment(dir, row)))
+		return 0;
 	error = look_for_log(dir, row->generation, &is_gone, ret_error);
 	if (!error && is_gone && ends_at_tree) {
 		*ret_place = STORE_LOG_NOT_NEEDED;

@@ -173,6 +173,16 @@ zxid_t store_position_find(const struct store_dir *dir, const struct store_state
 	return known.logged_zxid;
 }
 
+bool store_position_is_current(const struct store_dir *dir, const struct store_state_row *row)
+{
+	int64_t fields[FIELD_COUNT];
+	bool is_copy;
+
+	return read_record(dir, fields, &is_copy) && fields[GENERATION] >= row->generation &&
+	       fields[SEGMENT] >= row->segment_zxid && fields[LOGGED] >= row->logged_zxid &&
+	       fields[ACCEPTED_EPOCH] >= row->accepted_epoch;
+}
+
 zxid_t store_position_of_copy(const struct store_dir *dir, const struct store_state_row *row)
 {
 	int64_t fields[FIELD_COUNT];

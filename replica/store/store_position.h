@@ -42,6 +42,8 @@ int store_position_apply(const struct store_dir *dir, struct store_state_row *ro
 			 struct error *ret_error);
 /* Return that logged_zxid alone. A server may be running. */
 zxid_t store_position_find(const struct store_dir *dir, const struct store_state_row *row);
+/* Return whether there is a record that is not older than the row. */
+bool store_position_is_current(const struct store_dir *dir, const struct store_state_row *row);
 /* Return the recorded zxid if the record is known to be a copy, and otherwise 0. */
 zxid_t store_position_of_copy(const struct store_dir *dir, const struct store_state_row *row);
 /* Warn if a copy ends before that zxid. */

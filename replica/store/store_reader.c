@@ -20,6 +20,7 @@
 
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_log_place.h"
 #include "replica/store/store_position.h"
 #include "replica/store/store_quarantine.h"
 #include "replica/store/store_recover.h"
@@ -82,8 +83,9 @@ static int find_log(struct store_reader *reader, bool *ret_is_needed, struct err
 	struct store_dir beside = {.data = reader->dir.data, .log = reader->dir.data};
 
 	*ret_is_needed = true;
-	if (store_dir_has_log_beside_data(&reader->dir, state->generation) ||
-	    (!has_newest_segment(&reader->dir, state) && has_newest_segment(&beside, state))) {
+	if (store_log_place_must_move(&reader->dir, state) &&
+	    (store_dir_has_log_beside_data(&reader->dir, state->generation) ||
+	     has_newest_segment(&beside, state))) {
 		free(reader->dir.log);
 		reader->dir.log = mem_strdup(reader->dir.data);
 	}

@@ -9,6 +9,7 @@
 #include "replica/sqlite/store_resync.h"
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_log_place.h"
 #include "replica/store/store_position.h"
 #include "replica/store/store_quarantine.h"
 #include "replica/store/store_recover.h"
@@ -378,6 +379,16 @@ int store_triage(const struct store_options *options, const char *obstacle,
 	return error;
 }
 
+/* A start moves the log before its triage. */
+static bool would_move_log(const struct store_dir *dir)
+{
+	struct store_state_row row;
+	struct error why;
+
+	return store_dir_has_log_beside_data(dir, store_dir_lowest_generation(dir)) &&
+	       (store_state_read(dir, &row, &why) < 0 || store_log_place_must_move(dir, &row));
+}
+
 int store_triage_check(const struct store_options *options, const char *obstacle,
 		       enum store_verdict *ret_verdict, struct error *ret_why)
 {
@@ -390,8 +401,7 @@ int store_triage_check(const struct store_options *options, const char *obstacle
 	struct triage triage = {.dir = &dir, .why = ret_why};
 	int error = 0;
 
-	/* A start would have moved the log by now. */
-	if (store_dir_has_log_beside_data(&dir, store_dir_lowest_generation(&dir))) {
+	if (would_move_log(&dir)) {
 		free(dir.log);
 		dir.log = mem_strdup(dir.data);
 	}
