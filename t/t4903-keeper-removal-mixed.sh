@@ -51,8 +51,18 @@ test_expect_success 'an older server that follows without being a member prevent
 	drops 2
 '
 
+# The fourth field of last-logged is the last durable zxid.
+logs_end_alike () {
+	for at in 2 3 4
+	do
+		cmp -i 24 -n 8 1/data/zkfs-1/last-logged $at/data/zkfs-1/last-logged || return 1
+	done
+}
+
+# A member of 1.0.0 that lacked this large transaction would not accept it from its leader.
 test_expect_success 'release 1.0.0 starts from logs that end with one' '
 	drops 2 &&
+	wait_for 30 logs_end_alike &&
 	for at in $members
 	do
 		kill_member $at || return 1
