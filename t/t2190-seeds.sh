@@ -8,6 +8,10 @@ test_expect_success 'the consensus core keeps its invariants in 50 seeds' '
 	holds 50
 '
 
+test_expect_success 'its simulator finds a deliberate bug' '
+	finds 60 ack-early
+'
+
 simulator=$builddir/t/sim/replicasim
 test_expect_success 'whole replicas and their clients keep their invariants in 50 seeds' '
 	holds 50
@@ -15,6 +19,10 @@ test_expect_success 'whole replicas and their clients keep their invariants in 5
 
 test_expect_success 'they do so through failovers that keep the connections' '
 	holds "${FAILOVER_SEEDS:-20}" --story failovers
+'
+
+test_expect_success 'their simulator finds a deliberate bug' '
+	finds 60 close-unapplied
 '
 
 test_done
