@@ -171,6 +171,10 @@ AS_IF([test "$mounthelperdir" = no || test "$with_fuse" = no], [mounthelperdir=]
 AC_SUBST([mounthelperdir])
 AM_CONDITIONAL([MOUNT_HELPER], [test -n "$mounthelperdir"])
 
+# make reads the test scripts from t/catalog. This hides the call from automake, which would take
+# each of its words for a test.
+AC_SUBST([SH_TESTS], ['$(catalog_scripts)'])
+
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 

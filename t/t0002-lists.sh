@@ -1,17 +1,17 @@
 #!/bin/sh
-test_description='no test is forgotten: each is in a list of a local.mk, so make check runs it'
+test_description='no test is forgotten: t/catalog or a local.mk lists each, so make check runs it'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
-# unlisted DIR: prints the tests in the tree at DIR that their folder's local.mk does not list.
+# unlisted DIR: prints the programs in the tree at DIR that their folder's local.mk does not list.
 unlisted () {
-	for file in "$1"/t/t[0-9]*.sh "$1"/t/unit/*/test-*.c "$1"/t/fuzz/fuzz-*.c
+	for file in "$1"/t/unit/*/test-*.c "$1"/t/fuzz/fuzz-*.c
 	do
 		name=${file##*/}
 		grep -qE "%D%/${name%.c}( |\$)" "${file%/*}/local.mk" || echo "${file#"$1"/}"
 	done
 }
 
-test_expect_success 'every script, unit test and fuzzer is listed' '
+test_expect_success 'every unit test and fuzzer is listed' '
 	unlisted "$srcdir" >actual &&
 	test_cmp /dev/null actual
 '
@@ -24,22 +24,52 @@ test_expect_success 'every folder of t/unit is included' '
 	done
 '
 
-test_expect_success 'every script that t/suites.mk names exists' '
-	for number in $(grep -ow "t[0-9]\{4\}" "$srcdir/t/suites.mk" | sort -u)
-	do
-		ls "$srcdir/t/$number"-*.sh || return 1
-	done
-'
-
 test_expect_success 'a test that is not listed is found' '
 	mkdir -p t/unit/zab t/fuzz &&
-	touch t/t1000-a.sh t/t1001-b.sh t/unit/zab/test-c.c t/fuzz/fuzz-d.c &&
-	echo %D%/t1000-a.sh >t/local.mk &&
+	touch t/unit/zab/test-c.c t/fuzz/fuzz-d.c &&
 	echo %D%/test-c-other >t/unit/zab/local.mk &&
 	echo %D%/fuzz-d >t/fuzz/local.mk &&
-	printf "%s\n" t/t1001-b.sh t/unit/zab/test-c.c >expected &&
+	echo t/unit/zab/test-c.c >expected &&
 	unlisted . >actual &&
 	test_cmp expected actual
+'
+
+# lines_of LEVELS: the lines of t/catalog whose level matches that expression.
+lines_of () {
+	grep -E "^[^# ]+ +($1) +[1-9][0-9]* +[a-][t-][z-] +[^ ]" "$srcdir/t/catalog"
+}
+
+subjects_of () {
+	lines_of "$1" | awk '/^t[0-9]/ { for (i = 5; i <= NF; i++) print $i }' | sort -u
+}
+
+seconds_of () {
+	lines_of "$1" | awk '{ sum += $3 } END { print sum }'
+}
+
+test_expect_success 'the catalog has one valid line for each script and each folder of programs' - <<\EOT
+	lines_of 'quick|basic|ci|changed|all|package' >valid &&
+	grep '^[^#]' "$srcdir/t/catalog" | test_cmp - valid &&
+	(cd "$srcdir/t" && ls t[0-9]*.sh && dirname unit/*/test-*.c sim/*/test-*.c fuzz/fuzz-*.c) |
+		sed 's/\.sh$//' | sort -u >expected &&
+	cut -d ' ' -f 1 valid | sort | test_cmp expected -
+EOT
+
+test_expect_success 'every folder and file that the catalog names exists' - <<\EOT
+	subjects=$(awk '{ for (i = 5; i <= NF; i++) if ($i != "everything") print $i }' valid | sort -u) &&
+	(cd "$srcdir" && ls -d $subjects) >/dev/null
+EOT
+
+test_expect_success 'plain scripts/test has a script for every source folder' - <<\EOT
+	(cd "$srcdir" && dirname src/*/*.c replica/*/*.c fs/*.c fs/*/*.c) | sort -u >folders &&
+	subjects_of 'quick|basic' >covered &&
+	test_equal "" "$(comm -23 folders covered)"
+EOT
+
+# At these limits, give a slow script the level "changed". t/README has the times that they stand for.
+test_expect_success 'scripts/test and CI stay within their budgets of seconds' '
+	test "$(seconds_of "quick|basic")" -le 800 &&
+	test "$(seconds_of "quick|basic|ci")" -le 1250
 '
 
 test_done

@@ -7,11 +7,7 @@ test_description='the tree of a released zkfsd is converted to format 3, and bac
 prereq_SQLITE3 () { needs_program sqlite3; }
 prereq_STRACE () { needs_program strace; }
 
-for release in 0.1.0-first 0.1.0
-do
-	use_release $release
-	test_skip_file_without RELEASED,KAZOO,SQLITE3
-done
+test_skip_file_without RELEASED,KAZOO,SQLITE3
 
 # format_of DIR: the format of the tree in that data directory.
 format_of () {
@@ -81,7 +77,7 @@ do
 	use_release "${story% *}"
 	signal=${story#* }
 
-	test_expect_success "$story: the first start converts the data, which is whole" '
+	test_expect_success RELEASED "$story: the first start converts the data, which is whole" '
 		rm -rf 1 left && mkdir left &&
 		write_zoo_cfg 1 "dataLogDir=$PWD/1/txlog" &&
 		start_member released 1 &&
@@ -99,7 +95,7 @@ do
 		stop_member 1 $signal
 	'
 
-	test_expect_success "$story: the release refuses it, and serves it after --downgrade" '
+	test_expect_success RELEASED "$story: the release refuses it, and serves it after --downgrade" '
 		is_refused 1 &&
 		zkfsd --downgrade 1/zoo.cfg &&
 		serves_all released 1 &&
@@ -111,6 +107,9 @@ do
 		stop_member 1
 	'
 done
+
+# The rest uses the release that has run last. CI builds only the first of the two.
+! test_missing RELEASED || use_release 0.1.0-first
 
 test_expect_success 'no table of converted data is STRICT, and a running server is not downgraded' '
 	use_copy &&
