@@ -225,6 +225,23 @@ test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill 
 	done
 EOT
 
+test_expect_success BIRTH_TIME,STRACE 'no reader harms a log that has partly moved, or takes it for whole' - <<\EOT
+	for sources in "at2 idle/tree.*" "unwritten unused/data/zkfs-1/log.* unused/data/zkfs-1/last-logged"
+	do
+		copy_of $sources && moving=$(basename $store/log.*.0*.db) &&
+		move_apart && killed_at rename $moving &&
+		refuses "start the server once" --check apart/zoo.cfg &&
+		refuses "start the server once" --backup partial apart/zoo.cfg &&
+		: >apart/data/zkfs-1/$moving-wal &&
+		start_zkfsd apart && zk "ls /" | grep "step[23]" && stop_zkfsd apart || return 1
+	done
+EOT
+
+test_expect_success STRACE,BIRTH_TIME 'the first segment of a new server is found without last-logged' '
+	copy_of unwritten unused/data/zkfs-1/log.* && rm -f $store/last-logged &&
+	zkfsd --verify trial/data && move_apart && serves_up_to apart step3
+'
+
 test_expect_success STRACE 'a kill during the move does not hide that a log has lost commits' '
 	rm -r apart logs/zkfs-1 && write_zoo_cfg apart && start_zkfsd apart &&
 	zk "create /step1" && keep apart shorter && zk "create /step2" && kill_member apart &&

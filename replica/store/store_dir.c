@@ -189,12 +189,12 @@ int store_dir_check_format(const char *parent, struct error *ret_error)
 	return error;
 }
 
-static bool is_same_directory(const char *a, const char *b)
+bool store_dir_is_shared(const struct store_dir *dir)
 {
-	struct stat of_a, of_b;
+	struct stat data, log;
 
-	return stat(a, &of_a) == 0 && stat(b, &of_b) == 0 && of_a.st_dev == of_b.st_dev &&
-	       of_a.st_ino == of_b.st_ino;
+	return stat(dir->data, &data) == 0 && stat(dir->log, &log) == 0 &&
+	       data.st_dev == log.st_dev && data.st_ino == log.st_ino;
 }
 
 static int open_data(struct store_dir *dir, const char *parent, struct error *ret_error)
@@ -219,7 +219,7 @@ static int open_data(struct store_dir *dir, const char *parent, struct error *re
 
 static int lock_log(struct store_dir *dir, struct error *ret_error)
 {
-	if (!is_same_directory(dir->data, dir->log))
+	if (!store_dir_is_shared(dir))
 		return lock_directory(dir, dir->log, &dir->log_fd, ret_error);
 	dir->log_fd = dir->data_fd;
 	return 0;

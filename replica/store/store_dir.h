@@ -82,6 +82,8 @@ int store_dir_list_remains(const struct store_dir *dir, uint32_t generation, zxi
 bool store_dir_has_log(const struct store_dir *dir, uint32_t generation);
 /* Return whether the log's directory has no segment, but that of the data has one. */
 bool store_dir_has_log_beside_data(const struct store_dir *dir, uint32_t generation);
+/* Return whether the data and the log share one directory, whatever their paths say. */
+bool store_dir_is_shared(const struct store_dir *dir);
 /* Return the lowest generation that has a file, or 0. */
 uint32_t store_dir_lowest_generation(const struct store_dir *dir);
 

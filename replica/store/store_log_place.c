@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "replica/sqlite/store_db.h"
+#include "replica/sqlite/store_wal.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_position.h"
 #include "src/base/disk.h"
@@ -45,13 +46,34 @@ bool store_log_place_must_move(const struct store_dir *dir, const struct store_s
 {
 	struct store_dir beside = beside_data(dir);
 
-	if (has_segment(dir, row))
+	if (store_dir_is_shared(dir) || has_segment(dir, row))
 		return false;
 	if (has_segment(&beside, row))
+		return true;
+	/* Before the first write, nothing can be left over. */
+	if (row->segment_zxid == 0 && row->logged_zxid == 0 &&
+	    store_dir_has_log(&beside, row->generation))
 		return true;
 	return store_position_is_current(&beside, row) &&
 	       (store_dir_has_log(&beside, row->generation) ||
 		store_dir_has_log(dir, row->generation));
+}
+
+bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row)
+{
+	struct store_dir beside = beside_data(dir);
+	char *named;
+	bool is_split;
+
+	if (!store_log_place_must_move(dir, row))
+		return false;
+	if (!has_segment(&beside, row))
+		return store_dir_has_log(dir, row->generation);
+	/* Other segments in the log's directory may be left from an earlier use. */
+	named = store_dir_log(dir, row->generation, row->segment_zxid);
+	is_split = store_wal_has_header(named) || store_position_is_current(dir, row);
+	free(named);
+	return is_split;
 }
 
 static int copy_bytes(int from, int to)
@@ -124,9 +146,13 @@ static int move_segment(const struct store_dir *from, const struct store_dir *to
 	char *made = store_dir_new_log(to, generation, "now");
 	char *old_wal = mem_printf("%s-wal", old);
 	char *new_wal = mem_printf("%s-wal", new);
-	int error;
+	int error = 0;
 
-	error = move_file(to, old_wal, new_wal, made, ret_error);
+	/* If the WAL has moved already, any reader of the database has left an empty one. */
+	if (store_wal_has_header(old) || disk_exists(new) || !store_wal_has_header(new))
+		error = move_file(to, old_wal, new_wal, made, ret_error);
+	else if (unlink(old_wal) != 0 && errno != ENOENT)
+		error = error_of_file(ret_error, old_wal);
 	if (!error)
 		error = move_file(to, old, new, made, ret_error);
 	free(old);
@@ -302,7 +328,7 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 	int error = 0;
 
 	*ret_place = STORE_LOG_IN_PLACE;
-	if (dir->log_fd != dir->data_fd && store_log_place_must_move(dir, row)) {
+	if (store_log_place_must_move(dir, row)) {
 		*ret_place = STORE_LOG_MOVED;
 		if (dir->lacks_log)
 			error = store_dir_make_log(dir, ret_error);

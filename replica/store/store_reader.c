@@ -80,12 +80,13 @@ static bool has_newest_segment(const struct store_dir *dir, const struct store_s
 static int find_log(struct store_reader *reader, bool *ret_is_needed, struct error *ret_error)
 {
 	const struct store_state_row *state = &reader->state;
-	struct store_dir beside = {.data = reader->dir.data, .log = reader->dir.data};
 
 	*ret_is_needed = true;
-	if (store_log_place_must_move(&reader->dir, state) &&
-	    (store_dir_has_log_beside_data(&reader->dir, state->generation) ||
-	     has_newest_segment(&beside, state))) {
+	if (store_log_place_is_split(&reader->dir, state))
+		return error_set(ret_error, -EBUSY,
+				 "the move of the log to %s is incomplete: start the server once",
+				 reader->dir.log);
+	if (store_log_place_must_move(&reader->dir, state)) {
 		free(reader->dir.log);
 		reader->dir.log = mem_strdup(reader->dir.data);
 	}
@@ -191,7 +192,7 @@ static int open_databases(struct store_reader *reader, struct error *ret_error)
 	error = open_logs(reader, ret_error);
 	if (!error)
 		error = check_log_reaches_tree(reader, ret_error);
-	reader->has_bad_log = error != 0;
+	reader->has_bad_log = error != 0 && error != -EBUSY;
 	return error ? error : check_unchanged(reader, ret_error);
 }
 
