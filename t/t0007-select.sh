@@ -121,7 +121,8 @@ test_expect_success CMOCKA 'with the real catalog, make runs the tests that chec
 	runs fs/names/edit.c t3152 &&
 	runs src/run/task_lock.c t3260 &&
 	runs src/base/mem.c unit/base/ fuzz/ t2001 t3100 t4000 &&
-	runs t/lib/test-lib.sh t0000 t3100
+	runs t/lib/test-lib.sh t0000 t3100 &&
+	runs t/lib/others.py t2030 t3100
 '
 
 test_done

@@ -152,7 +152,12 @@ test_expect_success 'data of format 1 is restored and recovered' '
 	stop_member 1
 '
 
-test_expect_success 'the release restores a new backup after --downgrade' '
+prereq_MOVES_LOG () {
+	test "$release" = 0.1.0 || { echo "run scripts/build-release 0.1.0 first"; return 1; }
+}
+
+# The first release does not move the log of a backup to its dataLogDir.
+test_expect_success MOVES_LOG 'the release restores a new backup after --downgrade' '
 	zkfsd --backup new-backup 1/zoo.cfg &&
 	zkfsd --downgrade new-backup &&
 	wipe 1 &&
