@@ -220,7 +220,8 @@ test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill 
 		for moving in $(cd $store && echo log.*.0*.db log.*.0*-wal last-logged)
 		do
 			copy_of $sources && move_apart && killed_at rename $moving &&
-			serves_up_to apart step3 && ! ls apart/data/zkfs-1/last-logged || return 1
+			refuses "start the server once" --check apart/zoo.cfg && serves_up_to apart step3 &&
+			! ls apart/data/zkfs-1/last-logged && ! ls logs/zkfs-1/log-is-moving || return 1
 		done
 	done
 EOT
@@ -236,6 +237,22 @@ test_expect_success BIRTH_TIME,STRACE 'no reader harms a log that has partly mov
 		start_zkfsd apart && zk "ls /" | grep "step[23]" && stop_zkfsd apart || return 1
 	done
 EOT
+
+test_expect_success ROOT,TMPFS,STRACE 'nor one that was being copied to another file system' '
+	copy_of at3 idle/tree.* at2/log.*.0* && moving=$(basename at2/log.*.0*.db) &&
+	rm -f $store/log.1.old.* $store/log.1.next.* && move_apart &&
+	mount -t tmpfs none logs && test_when_finished "umount -l logs" &&
+	killed_at unlink $moving && : >apart/data/zkfs-1/$moving-wal &&
+	serves_up_to apart step3
+'
+
+test_expect_success 'other files in the dataLogDir are not taken for the start of a move' '
+	copy_of at1 idle/tree.* && zkfsd --backup whole trial/zoo.cfg &&
+	copy_of whole/zkfs-1 && move_apart && mkdir logs/zkfs-1 &&
+	cp at2/log.*.0*-wal logs/zkfs-1 && cp at3/last-logged logs/zkfs-1 &&
+	zkfsd --backup second apart/zoo.cfg &&
+	rm logs/zkfs-1/last-logged && serves_up_to apart step1
+'
 
 test_expect_success STRACE,BIRTH_TIME 'the first segment of a new server is found without last-logged' '
 	copy_of unwritten unused/data/zkfs-1/log.* && rm -f $store/last-logged &&

@@ -10,6 +10,7 @@
 
 #include "replica/sqlite/store_db.h"
 #include "replica/sqlite/store_wal.h"
+#include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_position.h"
 #include "src/base/disk.h"
@@ -18,6 +19,9 @@
 enum { COPY_SIZE = 1 << 20 };
 
 /* ---- moving ---- */
+
+/* This empty file is in the log's directory during a move. */
+#define MOVE_FILE "log-is-moving"
 
 /* dir with the log beside the data. */
 static struct store_dir beside_data(const struct store_dir *dir)
@@ -61,19 +65,25 @@ bool store_log_place_must_move(const struct store_dir *dir, const struct store_s
 
 bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row)
 {
-	struct store_dir beside = beside_data(dir);
-	char *named;
-	bool is_split;
+	return disk_exists_in(dir->log, MOVE_FILE) && store_log_place_must_move(dir, row);
+}
 
-	if (!store_log_place_must_move(dir, row))
-		return false;
-	if (!has_segment(&beside, row))
-		return store_dir_has_log(dir, row->generation);
-	/* Other segments in the log's directory may be left from an earlier use. */
-	named = store_dir_log(dir, row->generation, row->segment_zxid);
-	is_split = store_wal_has_header(named) || store_position_is_current(dir, row);
-	free(named);
-	return is_split;
+static int mark_move(const struct store_dir *dir, struct error *ret_error)
+{
+	char *path = mem_printf("%s/" MOVE_FILE, dir->log);
+	int error = data_dir_write_file(path, "");
+
+	if (error)
+		error = error_set(ret_error, error, "%s: %s", path, strerror(-error));
+	free(path);
+	return error;
+}
+
+/* If this fails, the next start tries again. */
+static void unmark_move(const struct store_dir *dir)
+{
+	if (!dir->lacks_log)
+		(void)unlinkat(dir->log_fd, MOVE_FILE, 0);
 }
 
 static int copy_bytes(int from, int to)
@@ -139,7 +149,8 @@ static int move_file(const struct store_dir *dir, const char *from, const char *
 
 /* The WAL first: a database without its WAL would look as if it had lost commits. */
 static int move_segment(const struct store_dir *from, const struct store_dir *to,
-			uint32_t generation, zxid_t first_zxid, struct error *ret_error)
+			uint32_t generation, zxid_t first_zxid, bool is_resumed,
+			struct error *ret_error)
 {
 	char *old = store_dir_log(from, generation, first_zxid);
 	char *new = store_dir_log(to, generation, first_zxid);
@@ -149,7 +160,7 @@ static int move_segment(const struct store_dir *from, const struct store_dir *to
 	int error = 0;
 
 	/* If the WAL has moved already, any reader of the database has left an empty one. */
-	if (store_wal_has_header(old) || disk_exists(new) || !store_wal_has_header(new))
+	if (!is_resumed || store_wal_has_header(old) || !store_wal_has_header(new))
 		error = move_file(to, old_wal, new_wal, made, ret_error);
 	else if (unlink(old_wal) != 0 && errno != ENOENT)
 		error = error_of_file(ret_error, old_wal);
@@ -221,6 +232,7 @@ static int move_log(const struct store_dir *dir, struct store_state_db *state,
 	struct store_dir beside = beside_data(dir);
 	const zxid_t named_zxid = state->row.segment_zxid;
 	const bool has_named = has_segment(&beside, &state->row);
+	const bool is_resumed = disk_exists_in(dir->log, MOVE_FILE);
 	zxid_t *first_zxids;
 	size_t count;
 	int error;
@@ -230,15 +242,21 @@ static int move_log(const struct store_dir *dir, struct store_state_db *state,
 	error = store_dir_list_remains(&beside, generation, &first_zxids, &count, ret_error);
 	if (error)
 		return error;
-	if (!state->row.log_ends)
+	error = mark_move(dir, ret_error);
+	if (!error && !state->row.log_ends)
 		error = move_spares(dir, generation, ret_error);
 	for (size_t i = 0; !error && i < count; i++)
 		if (!has_named || first_zxids[i] != named_zxid)
-			error = move_segment(&beside, dir, generation, first_zxids[i], ret_error);
+			error = move_segment(&beside, dir, generation, first_zxids[i], is_resumed,
+					     ret_error);
 	free(first_zxids);
 	if (!error)
 		error = move_position(dir, state, ret_error);
-	return error ? error : move_segment(&beside, dir, generation, named_zxid, ret_error);
+	if (!error)
+		error = move_segment(&beside, dir, generation, named_zxid, is_resumed, ret_error);
+	if (!error)
+		unmark_move(dir);
+	return error;
 }
 
 /* ---- a log that is lost ---- */
@@ -334,6 +352,7 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 			error = store_dir_make_log(dir, ret_error);
 		return error ? error : move_log(dir, state, ret_error);
 	}
+	unmark_move(dir);
 	if (!dir->lacks_log && (row->segment_zxid == 0 || has_segment(dir, row)))
 		return 0;
 	error = look_for_log(dir, row->generation, &is_gone, ret_error);

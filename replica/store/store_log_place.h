@@ -29,7 +29,7 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 
 /* Return whether a start moves files from the data to a separate log directory. */
 bool store_log_place_must_move(const struct store_dir *dir, const struct store_state_row *row);
-/* Return whether that move is known to have begun, so that neither directory has the whole log. */
+/* Return whether that move has begun, so that each directory may have a part of the log. */
 bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row);
 
 /* 0 if a server may start without its lost log, else -EBADMSG. */
