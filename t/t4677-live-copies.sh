@@ -220,7 +220,8 @@ test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill 
 		for moving in $(cd $store && echo log.*.0*.db log.*.0*-wal last-logged)
 		do
 			copy_of $sources && move_apart && killed_at rename $moving &&
-			refuses "start the server once" --check apart/zoo.cfg && serves_up_to apart step3 &&
+			{ ! ls logs/zkfs-1/log.*.0* || refuses "start the server once" --check apart/zoo.cfg; } &&
+			serves_up_to apart step3 &&
 			! ls apart/data/zkfs-1/last-logged && ! ls logs/zkfs-1/log-is-moving || return 1
 		done
 	done
@@ -246,12 +247,14 @@ test_expect_success ROOT,TMPFS,STRACE 'nor one that was being copied to another 
 	serves_up_to apart step3
 '
 
-test_expect_success 'other files in the dataLogDir are not taken for the start of a move' '
+test_expect_success STRACE 'other files in the dataLogDir are not taken for the start of a move' '
 	copy_of at1 idle/tree.* && zkfsd --backup whole trial/zoo.cfg &&
 	copy_of whole/zkfs-1 && move_apart && mkdir logs/zkfs-1 &&
 	cp at2/log.*.0*-wal logs/zkfs-1 && cp at3/last-logged logs/zkfs-1 &&
 	zkfsd --backup second apart/zoo.cfg &&
-	rm logs/zkfs-1/last-logged && serves_up_to apart step1
+	rm logs/zkfs-1/last-logged && moving=$(basename at2/log.*.0*-wal) && killed_at "(rename|unlink)" $moving &&
+	zkfsd --backup third apart/zoo.cfg &&
+	serves_up_to apart step1 && cmp at2/$moving logs/zkfs-1/replaced.$moving
 '
 
 test_expect_success STRACE,BIRTH_TIME 'the first segment of a new server is found without last-logged' '

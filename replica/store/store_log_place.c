@@ -14,6 +14,7 @@
 #include "replica/store/privacy.h"
 #include "replica/store/store_position.h"
 #include "src/base/disk.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 
 enum { COPY_SIZE = 1 << 20 };
@@ -65,7 +66,9 @@ bool store_log_place_must_move(const struct store_dir *dir, const struct store_s
 
 bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row)
 {
-	return disk_exists_in(dir->log, MOVE_FILE) && store_log_place_must_move(dir, row);
+	return disk_exists_in(dir->log, MOVE_FILE) && store_log_place_must_move(dir, row) &&
+	       (store_dir_has_log(dir, row->generation) ||
+		disk_exists_in(dir->log, STORE_POSITION_FILE));
 }
 
 static int mark_move(const struct store_dir *dir, struct error *ret_error)
@@ -147,10 +150,37 @@ static int move_file(const struct store_dir *dir, const char *from, const char *
 	return error;
 }
 
+/*
+ * A WAL that is in the way of an empty one must not pass for one that this move has put there. It
+ * is kept, because an earlier release may have begun a move without marking it.
+ */
+static int set_aside_other_wal(const struct store_dir *from, const struct store_dir *to,
+			       uint32_t generation, zxid_t first_zxid, struct error *ret_error)
+{
+	char *old = store_dir_log(from, generation, first_zxid);
+	char *new = store_dir_log(to, generation, first_zxid);
+	char *old_wal = mem_printf("%s-wal", old);
+	char *new_wal = mem_printf("%s-wal", new);
+	char *aside = mem_printf("%s/replaced.%s", to->log, new_wal + strlen(to->log) + 1);
+	int error = 0;
+
+	if (disk_exists(old_wal) && !store_wal_has_header(old) && store_wal_has_header(new)) {
+		log_warn("store", "%s may belong to another log: renaming it to %s", new_wal,
+			 aside);
+		if (rename(new_wal, aside) != 0 || fsync(to->log_fd) != 0)
+			error = error_of_file(ret_error, aside);
+	}
+	free(aside);
+	free(new_wal);
+	free(old_wal);
+	free(new);
+	free(old);
+	return error;
+}
+
 /* The WAL first: a database without its WAL would look as if it had lost commits. */
 static int move_segment(const struct store_dir *from, const struct store_dir *to,
-			uint32_t generation, zxid_t first_zxid, bool is_resumed,
-			struct error *ret_error)
+			uint32_t generation, zxid_t first_zxid, struct error *ret_error)
 {
 	char *old = store_dir_log(from, generation, first_zxid);
 	char *new = store_dir_log(to, generation, first_zxid);
@@ -160,7 +190,7 @@ static int move_segment(const struct store_dir *from, const struct store_dir *to
 	int error = 0;
 
 	/* If the WAL has moved already, any reader of the database has left an empty one. */
-	if (!is_resumed || store_wal_has_header(old) || !store_wal_has_header(new))
+	if (store_wal_has_header(old) || !store_wal_has_header(new))
 		error = move_file(to, old_wal, new_wal, made, ret_error);
 	else if (unlink(old_wal) != 0 && errno != ENOENT)
 		error = error_of_file(ret_error, old_wal);
@@ -242,18 +272,20 @@ static int move_log(const struct store_dir *dir, struct store_state_db *state,
 	error = store_dir_list_remains(&beside, generation, &first_zxids, &count, ret_error);
 	if (error)
 		return error;
-	error = mark_move(dir, ret_error);
+	for (size_t i = 0; !error && !is_resumed && i < count; i++)
+		error = set_aside_other_wal(&beside, dir, generation, first_zxids[i], ret_error);
+	if (!error)
+		error = mark_move(dir, ret_error);
 	if (!error && !state->row.log_ends)
 		error = move_spares(dir, generation, ret_error);
 	for (size_t i = 0; !error && i < count; i++)
 		if (!has_named || first_zxids[i] != named_zxid)
-			error = move_segment(&beside, dir, generation, first_zxids[i], is_resumed,
-					     ret_error);
+			error = move_segment(&beside, dir, generation, first_zxids[i], ret_error);
 	free(first_zxids);
 	if (!error)
 		error = move_position(dir, state, ret_error);
 	if (!error)
-		error = move_segment(&beside, dir, generation, named_zxid, is_resumed, ret_error);
+		error = move_segment(&beside, dir, generation, named_zxid, ret_error);
 	if (!error)
 		unmark_move(dir);
 	return error;
