@@ -37,9 +37,10 @@ prereq_ZKCLI () {
 }
 
 # zk_cli [COMMAND]: Apache's zkCli.sh; without a command it reads them from stdin.
+# It waits for the connection, or another thread could print that event in the middle of a reply.
 zk_cli () {
 	java_client -cp /usr/share/java/zookeeper.jar:/usr/share/java/jline2.jar \
-		org.apache.zookeeper.ZooKeeperMain -server "$server_addr" "$@" 2>&1
+		org.apache.zookeeper.ZooKeeperMain -waitforconnection -server "$server_addr" "$@" 2>&1
 }
 
 test_expect_success ZKCLI "zkCli.sh: commands of a tutorial, one after another" - <<\EOT
