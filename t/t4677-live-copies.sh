@@ -210,6 +210,12 @@ killed_at () {
 	test_grep "killed by SIGKILL" trace
 }
 
+readers_refuse () {
+	refuses "start the server once" --check apart/zoo.cfg &&
+	refuses "start the server once" --backup partial apart/zoo.cfg &&
+	refuses "start the server once" --salvage partial apart/zoo.cfg
+}
+
 test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill at any file' - <<\EOT
 	write_zoo_cfg unused && start_zkfsd unused && cp -a unused/data/zkfs-1 unwritten &&
 	fill unused 100 && zk "create /step3" && kill_member unused &&
@@ -220,7 +226,7 @@ test_expect_success BIRTH_TIME,STRACE 'a move of the log continues after a kill 
 		for moving in $(cd $store && echo log.*.0*.db log.*.0*-wal last-logged)
 		do
 			copy_of $sources && move_apart && killed_at rename $moving &&
-			{ ! ls logs/zkfs-1/log.*.0* || refuses "start the server once" --check apart/zoo.cfg; } &&
+			{ test "$(ls logs/zkfs-1)" = log-is-moving || readers_refuse; } &&
 			serves_up_to apart step3 &&
 			! ls apart/data/zkfs-1/last-logged && ! ls logs/zkfs-1/log-is-moving || return 1
 		done
@@ -232,8 +238,7 @@ test_expect_success BIRTH_TIME,STRACE 'no reader harms a log that has partly mov
 	do
 		copy_of $sources && moving=$(basename $store/log.*.0*.db) &&
 		move_apart && killed_at rename $moving &&
-		refuses "start the server once" --check apart/zoo.cfg &&
-		refuses "start the server once" --backup partial apart/zoo.cfg &&
+		readers_refuse &&
 		: >apart/data/zkfs-1/$moving-wal &&
 		start_zkfsd apart && zk "ls /" | grep "step[23]" && stop_zkfsd apart || return 1
 	done
@@ -244,6 +249,25 @@ test_expect_success ROOT,TMPFS,STRACE 'nor one that was being copied to another 
 	rm -f $store/log.1.old.* $store/log.1.next.* && move_apart &&
 	mount -t tmpfs none logs && test_when_finished "umount -l logs" &&
 	killed_at unlink $moving && : >apart/data/zkfs-1/$moving-wal &&
+	serves_up_to apart step3
+'
+
+test_expect_success BIRTH_TIME,STRACE 'nor one of which only a spare WAL or last-logged has moved' - <<\EOT
+	moving=$(basename at2/log.*.0*-wal) &&
+	copy_of at2 at1/tree.* && rm -f $store/log.1.old.* $store/log.1.next.* && move_apart &&
+	killed_at rename $moving && test_equal "last-logged log-is-moving" "$(ls logs/zkfs-1 | xargs)" &&
+	readers_refuse && serves_up_to apart step2 &&
+	copy_of at3 idle/tree.* && rm -f $store/${moving%-wal}* $store/log.1.next.* &&
+	cp at2/$moving $store/log.1.old.db-wal && move_apart && killed_at rename last-logged &&
+	test_equal "log-is-moving log.1.old.db-wal" "$(ls logs/zkfs-1 | xargs)" &&
+	readers_refuse && serves_up_to apart step3
+EOT
+
+test_expect_success BIRTH_TIME,STRACE 'a move that is completed by hand keeps every write' '
+	copy_of at3 idle/tree.* at2/log.*.0* && move_apart &&
+	killed_at rename "$(basename at2/log.*.0*.db)" && readers_refuse &&
+	mv apart/data/zkfs-1/log.* apart/data/zkfs-1/last-logged logs/zkfs-1 &&
+	zkfsd --salvage salvaged apart/zoo.cfg >report && ! grep -E "lost|has no log" report &&
 	serves_up_to apart step3
 '
 
@@ -267,6 +291,16 @@ test_expect_success STRACE 'a kill during the move does not hide that a log has 
 	zk "create /step1" && keep apart shorter && zk "create /step2" && kill_member apart &&
 	cp shorter/log.* shorter/tree.* apart/data/zkfs-1 && echo "dataLogDir=$PWD/logs" >>apart/zoo.cfg &&
 	killed_at pwrite state.db-wal && refuses "had been logged" -f apart/zoo.cfg
+'
+
+test_expect_success STRACE 'a WAL that an earlier release had moved is kept, and can be put back' '
+	rm -r apart logs/zkfs-1 && write_zoo_cfg apart && start_zkfsd apart && fill apart 100 &&
+	keep apart shorter && zk "create /step1" && kill_member apart &&
+	cp shorter/tree.* apart/data/zkfs-1 && echo "dataLogDir=$PWD/logs" >>apart/zoo.cfg &&
+	moving=$(basename apart/data/zkfs-1/log.*.0*.db) && killed_at rename $moving &&
+	rm logs/zkfs-1/log-is-moving && : >apart/data/zkfs-1/$moving-wal &&
+	refuses "renaming it to .*/replaced" -f apart/zoo.cfg &&
+	mv logs/zkfs-1/replaced.$moving-wal logs/zkfs-1/$moving-wal && serves_up_to apart step1
 '
 
 test_expect_success ROOT,TMPFS 'a log that moves to another file system does not become a copy' '

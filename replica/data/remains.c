@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "replica/store/data_dir.h"
+#include "replica/store/store_log_place.h"
 #include "replica/store/store_position.h"
 #include "replica/store/store_quarantine.h"
 #include "replica/store/store_tree_schema.h"
@@ -70,6 +71,9 @@ static int find_files(struct remains *remains, bool is_locked, struct error *ret
 				 dir->data);
 	if (remains->state.generation == 0 || !disk_exists(dir->data))
 		return error_set(ret_error, -ENOENT, "%s has no data: check dataDir", dir->data);
+	error = store_log_place_check_move(dir, &remains->state, ret_error);
+	if (error)
+		return error;
 	/* A start moves the log to a new dataLogDir only after it has opened the tree. */
 	if (!disk_exists(dir->log) ||
 	    store_dir_has_log_beside_data(dir, remains->state.generation)) {

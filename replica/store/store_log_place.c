@@ -17,7 +17,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
-enum { COPY_SIZE = 1 << 20 };
+enum { COPY_SIZE = 1 << 20, SPARE_COUNT = 2 };
 
 /* ---- moving ---- */
 
@@ -64,11 +64,43 @@ bool store_log_place_must_move(const struct store_dir *dir, const struct store_s
 		store_dir_has_log(dir, row->generation));
 }
 
-bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row)
+/* A copy may have a part of its log in the spare WALs (store_salvage_log.h). */
+static void name_spare_wals(const struct store_dir *dir, uint32_t generation,
+			    char *ret_names[SPARE_COUNT])
 {
-	return disk_exists_in(dir->log, MOVE_FILE) && store_log_place_must_move(dir, row) &&
-	       (store_dir_has_log(dir, row->generation) ||
-		disk_exists_in(dir->log, STORE_POSITION_FILE));
+	char *paths[SPARE_COUNT] = {store_dir_old_log(dir, generation),
+				    store_dir_new_log(dir, generation, "next")};
+
+	for (size_t i = 0; i < SPARE_COUNT; i++) {
+		ret_names[i] = mem_printf("%s-wal", paths[i] + strlen(dir->log) + 1);
+		free(paths[i]);
+	}
+}
+
+static bool has_any_log_file(const struct store_dir *dir, uint32_t generation)
+{
+	bool has =
+		store_dir_has_log(dir, generation) || disk_exists_in(dir->log, STORE_POSITION_FILE);
+	char *names[SPARE_COUNT];
+
+	name_spare_wals(dir, generation, names);
+	for (size_t i = 0; i < SPARE_COUNT; i++) {
+		has = has || disk_exists_in(dir->log, names[i]);
+		free(names[i]);
+	}
+	return has;
+}
+
+int store_log_place_check_move(const struct store_dir *dir, const struct store_state_row *row,
+			       struct error *ret_error)
+{
+	if (disk_exists_in(dir->log, MOVE_FILE) && store_log_place_must_move(dir, row) &&
+	    has_any_log_file(dir, row->generation))
+		return error_set(ret_error, -EBUSY,
+				 "the move of the log to %s is incomplete: start the server once; "
+				 "if it cannot start, see log-is-moving in zkfsd(8)",
+				 dir->log);
+	return 0;
 }
 
 static int mark_move(const struct store_dir *dir, struct error *ret_error)
@@ -218,20 +250,16 @@ static int move_name(const struct store_dir *dir, uint32_t generation, const cha
 	return error;
 }
 
-/* A copy may have a part of its log in the spare WALs (store_salvage_log.h). */
 static int move_spares(const struct store_dir *dir, uint32_t generation, struct error *ret_error)
 {
-	char *paths[] = {store_dir_old_log(dir, generation),
-			 store_dir_new_log(dir, generation, "next")};
+	char *names[SPARE_COUNT];
 	int error = 0;
 
-	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
-		char *name = mem_printf("%s-wal", paths[i] + strlen(dir->log) + 1);
-
+	name_spare_wals(dir, generation, names);
+	for (size_t i = 0; i < SPARE_COUNT; i++) {
 		if (!error)
-			error = move_name(dir, generation, name, ret_error);
-		free(name);
-		free(paths[i]);
+			error = move_name(dir, generation, names[i], ret_error);
+		free(names[i]);
 	}
 	return error;
 }

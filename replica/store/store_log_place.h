@@ -29,8 +29,9 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 
 /* Return whether a start moves files from the data to a separate log directory. */
 bool store_log_place_must_move(const struct store_dir *dir, const struct store_state_row *row);
-/* Return whether that move has begun, so that each directory may have a part of the log. */
-bool store_log_place_is_split(const struct store_dir *dir, const struct store_state_row *row);
+/* Return -EBUSY if that move has begun, because each directory may have a part of the log. */
+int store_log_place_check_move(const struct store_dir *dir, const struct store_state_row *row,
+			       struct error *ret_error);
 
 /* 0 if a server may start without its lost log, else -EBADMSG. */
 int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bool is_standalone,

@@ -80,12 +80,11 @@ static bool has_newest_segment(const struct store_dir *dir, const struct store_s
 static int find_log(struct store_reader *reader, bool *ret_is_needed, struct error *ret_error)
 {
 	const struct store_state_row *state = &reader->state;
+	int error = store_log_place_check_move(&reader->dir, state, ret_error);
 
 	*ret_is_needed = true;
-	if (store_log_place_is_split(&reader->dir, state))
-		return error_set(ret_error, -EBUSY,
-				 "the move of the log to %s is incomplete: start the server once",
-				 reader->dir.log);
+	if (error)
+		return error;
 	if (store_log_place_must_move(&reader->dir, state)) {
 		free(reader->dir.log);
 		reader->dir.log = mem_strdup(reader->dir.data);
