@@ -122,6 +122,7 @@ test_expect_success CMOCKA 'with the real catalog, make runs the tests that chec
 	runs src/run/task_lock.c t3260 &&
 	runs src/base/mem.c unit/base/ fuzz/ t2001 t3100 t4000 &&
 	runs t/lib/test-lib.sh t0000 t3100 &&
+	runs t/lib/local.mk t3100 &&
 	runs t/lib/others.py t2030 t3100
 '
 
