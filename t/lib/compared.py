@@ -223,6 +223,15 @@ def lock_beside_daemon(trial: Trial) -> str:
     return f"{'free' if is_free else 'locked'}, {trial.output.strip()}"
 
 
+FORKS_AT_SIGTERM = """
+    exec 9<&0
+    trap '(read <&9; echo left running) & exit 0' TERM
+    read <&9 &
+    echo ready $$ $PPID
+    wait
+"""
+
+
 def start_script(command: list[str]) -> list[str]:
     return ["sh", "-c", '"$@"; echo the script went on', "sh", *command]
 
@@ -280,6 +289,29 @@ def to_group(number: int, *environment: str) -> Callable:
             os.kill(trial.pid, SIGCONT)
         return count_deliveries(trial, number)
     return observe
+
+
+def to_executable(trial: Trial) -> str:
+    """Signals the wrapper and its children with the same program, like start-stop-daemon --exec."""
+    trial.start(counter())
+    family = subprocess.check_output(["pgrep", "-P", str(trial.pid)]).split()
+    for pid in [pid for pid in (trial.pid, *map(int, family))
+                if os.path.samefile(f"/proc/{pid}/exe", f"/proc/{trial.pid}/exe")]:
+        os.kill(pid, SIGTERM)
+    return count_deliveries(trial, SIGTERM)
+
+
+def in_a_burst(trial: Trial) -> str:
+    """Real-time signals are queued, and one with a higher number comes after them."""
+    def has_caught_up() -> bool:
+        os.kill(trial.pid, signal.SIGRTMAX)
+        return trial.count(signal.SIGRTMAX) > 0 or has_ended(trial.pid)
+
+    trial.start(counter())
+    for _ in range(1000):
+        os.kill(trial.pid, signal.SIGRTMIN)
+    trial.wait_for("the end of the burst", has_caught_up)
+    return f"{trial.count(signal.SIGRTMIN)} delivered"
 
 
 def under_timeout(trial: Trial) -> str:
@@ -429,6 +461,11 @@ TABLE = {
         Row("SIGTERM to the group of a start script",
             runs(start_script(counter("0.5")), SIGTERM, os.killpg),
             "status 143, SIGTERM, saved", tini=GROUP, options="--grace 60"),
+        Row("a process that is forked after SIGTERM to the group",
+            runs(["bash", "-c", FORKS_AT_SIGTERM], SIGTERM, os.killpg),
+            "status 0", SIGNALS, REMAINING, "--grace 0.1", "sent SIGTERM to bash"),
+        Row("SIGTERM to each process of the executable", to_executable, "1 delivered", SIGNALS),
+        Row("a burst of real-time signals", in_a_burst, "1000 delivered", SIGNALS),
         Row("timeout(1)", under_timeout, "1 delivered, status 124"),
         # Whether tini passes on one signal or two depends on its speed.
         Row("SIGTERM to the process and then to the group", to_process_and_group, "1 delivered",
