@@ -71,8 +71,7 @@ static void await_leased_locks(uv_timer_t *timer)
 	struct fs *fs = ending->fs;
 
 	/* After a forced unmount, the kernel reports no release. */
-	if (lock_find_leased(fs) && !fuse_session_exited(fs->fuse) &&
-	    loop_now_ms(fs->loop) < ending->grace_end_ms) {
+	if (msec_monotonic() < lock_stop_deadline_ms(fs) && !fuse_session_exited(fs->fuse)) {
 		uv_timer_start(timer, await_leased_locks, GRACE_STEP_MS, 0);
 		return;
 	}
@@ -95,13 +94,14 @@ void ending_begin(struct ending *ending)
 	struct fs *fs = ending->fs;
 	const char *leased = lock_find_leased(fs);
 
+	fs->is_stopping = true;
+	fs->stop_ms = msec_monotonic();
 	if (leased) {
-		log_info("lock", "the mount is stopping, and waits for the holder of %s", leased);
+		log_info("lock",
+			 "the mount is stopping, and waits for the holder of %s for up to %.1f s",
+			 leased, (double)(lock_stop_deadline_ms(fs) - fs->stop_ms) / 1000);
 		file_require_fsync(fs, 0);
 	}
-	fs->is_stopping = true;
-	ending->grace_end_ms =
-		loop_now_ms(fs->loop) + zk_client_timeout_ms(client_session(fs->client)) / 2;
 	await_leased_locks(&ending->timer);
 }
 

@@ -10,8 +10,9 @@
  * A stopping mount ends its session in three steps:
  *
  *  1. It keeps serving until the leased locks are released (fs/lock/lock.h), for at most half of
- *     the session timeout. zkrun stops its commands meanwhile. They, and whoever stores their
- *     output, close their files whether finished or not, so only fsync commits those files.
+ *     the session timeout, or as long as a holder has asked for. zkrun stops its commands
+ *     meanwhile. They, and whoever stores their output, close their files whether finished or
+ *     not, so only fsync commits those files.
  *  2. It commits closed files and appends, and accepts no more writes or locks. Files that are
  *     still being written keep their old values.
  *  3. It closes the session. If a leased lock remains, its holder may still be running, so the
@@ -20,7 +21,6 @@
 struct ending {
 	struct fs *fs;
 	uv_timer_t timer;
-	msec_t grace_end_ms;
 	msec_t deadline_ms; /* for steps 2 and 3 */
 	void (*on_timeout)(void *data);
 	void *data;

@@ -327,7 +327,7 @@ static void on_lost(struct mount *mount)
 	change_disconnected(&mount->fs);
 	file_disconnected(&mount->fs);
 	lock_connection_changed(&mount->fs);
-	if (mount->phase < PHASE_CLOSING && !zk_client_is_moving(client_session(mount->fs.client)))
+	if (!mount->fs.closing && !zk_client_is_moving(client_session(mount->fs.client)))
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
 			 client_server(mount->fs.client), *why ? why : "no answer");
 }

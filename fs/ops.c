@@ -246,12 +246,15 @@ static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void 
 		     size_t input_size, size_t output_size)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	bool may_have_lock = node && !(flags & FUSE_IOCTL_DIR) && !is_virtual(node);
 
 	if (node && node->kind == NODE_STATUS)
 		mount_flags_ioctl(fs_of(fuse), fuse, command);
-	else if (node && command == ZKFS_IOC_LEASE && !(flags & FUSE_IOCTL_DIR) &&
-		 !is_virtual(node))
+	else if (may_have_lock && command == ZKFS_IOC_LEASE)
 		lock_lease(request_begin(fs_of(fuse), fuse), fi);
+	else if (may_have_lock && command == ZKFS_IOC_HOLD &&
+		 input_size == sizeof(struct zkfs_hold))
+		lock_hold(request_begin(fs_of(fuse), fuse), fi, input);
 	else if (node)
 		refuse(fuse, ENOTTY);
 }

@@ -213,8 +213,10 @@ stop () {
 	then
 		kill "$pid" 2>/dev/null || ! running_pid ||
 			fail_to_stop "user $(id -un) may not signal process $pid"
+		# A node waits up to 4 minutes for the commands of zkrun lock --grace.
 		waited=0
-		while kill -0 "$pid" 2>/dev/null && test "$waited" -lt 600
+		if is_node; then patience=3000; else patience=600; fi
+		while kill -0 "$pid" 2>/dev/null && test "$waited" -lt "$patience"
 		do
 			sleep 0.1
 			waited=$((waited + 1))

@@ -253,7 +253,8 @@ struct fs {
 	bool standby_live;            /* it is stale, and a server answers reads */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
-	bool is_stopping;  /* the mount grants no more leases: fs/ending.h */
+	bool is_stopping;  /* the mount leases no more locks: fs/ending.h */
+	msec_t stop_ms;    /* since when */
 	bool closing;      /* the mount accepts no more writes or locks */
 	bool warned_of_chmod;      /* that it has no effect without the option posix */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */

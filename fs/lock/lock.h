@@ -74,6 +74,10 @@ void lock_holders(struct request *request, struct bytes path, lock_holders_fn th
 
 /* Answer ZKFS_IOC_LEASE (src/base/lock_ioctl.h), without waiting for a server. */
 void lock_lease(struct request *request, const struct fuse_file_info *fi);
+/* Answer ZKFS_IOC_HOLD in the same way. input has the bytes of a struct zkfs_hold. */
+void lock_hold(struct request *request, const struct fuse_file_info *fi, const void *input);
+/* Return until when the stopping mount waits for the leased locks that are still held, or 0. */
+msec_t lock_stop_deadline_ms(const struct fs *fs);
 /* Return the path of a file whose lock is leased, or NULL. */
 const char *lock_find_leased(const struct fs *fs);
 /* End all other locks, and all waits. */

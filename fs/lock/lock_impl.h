@@ -25,6 +25,8 @@ struct lock {
 	msec_t since_ms; /* the wall clock at the request, and then at the grant */
 	bool is_lost;    /* the loss has been logged */
 	bool is_leased;  /* see fs/lock/lock.h */
+	bool knows_stop; /* its holder has been told that the mount is stopping */
+	msec_t wait_ms;  /* how long its holder wants a stopping mount to wait */
 	pid_t process;   /* that has taken it */
 	pid_t opener;    /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
