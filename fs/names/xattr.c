@@ -17,6 +17,7 @@
 #include "fs/names/namespace.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/mount_table.h"
 #include "src/zk/code.h"
 
 /* XATTR_SIZE_MAX of the kernel. */
@@ -114,7 +115,7 @@ static bool is_name(const char *name)
 	bool is;
 
 	if (strcmp(name, "path") == 0 || strcmp(name, "acl") == 0 || strcmp(name, "holders") == 0 ||
-	    strcmp(name, "connection") == 0)
+	    strcmp(name, "connection") == 0 || strcmp(name, "mount_namespace") == 0)
 		return true;
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
 	is = print_field(&buf, name, &none);
@@ -253,6 +254,21 @@ static void get_connection(struct op *op)
 	buf_release(&buf);
 }
 
+static void get_mount_namespace(struct op *op)
+{
+	uint64_t namespace = mount_table_namespace();
+	struct buf buf;
+
+	if (namespace == 0) {
+		op_fail(op, ENODATA);
+		return;
+	}
+	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
+	buf_printf(&buf, "%" PRIu64, namespace);
+	op_value(op, &buf);
+	buf_release(&buf);
+}
+
 static void on_holders(void *data, int error, const struct buf *lines)
 {
 	if (error)
@@ -269,6 +285,8 @@ static void get_value(struct op *op)
 		get_path(op);
 	} else if (strcmp(op->name, "connection") == 0) {
 		get_connection(op);
+	} else if (strcmp(op->name, "mount_namespace") == 0) {
+		get_mount_namespace(op);
 	} else if (strcmp(op->name, "holders") == 0) {
 		lock_holders(op->request, op_path(op), on_holders, op);
 	} else if (strcmp(op->name, "acl") == 0) {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/sysmacros.h>
 
 #include "src/base/mem.h"
@@ -150,4 +151,11 @@ bool mount_table_propagates(const struct mount_table *table, const char *point, 
 	free(from_path);
 	free(to_path);
 	return is_same;
+}
+
+uint64_t mount_table_namespace(void)
+{
+	struct stat link;
+
+	return stat("/proc/self/ns/mnt", &link) == 0 ? link.st_ino : 0;
 }

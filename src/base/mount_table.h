@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #define MOUNT_TABLE_OWN "/proc/self/mountinfo"
@@ -38,5 +39,8 @@ const struct mount_entry *mount_table_find(const struct mount_table *table, cons
 
 /* Whether a new mount at point would also appear at other, through a bind mount. */
 bool mount_table_propagates(const struct mount_table *table, const char *point, const char *other);
+
+/* Returns the inode number of this process's mount namespace, or 0 without /proc. */
+uint64_t mount_table_namespace(void);
 
 #endif
