@@ -23,15 +23,15 @@ TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
 	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless python3 python3-kazoo
 	python3-pure-sasl python3-kerberos krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr curl ca-certificates git openssh-client libfaketime
-	rsync strace vim-tiny borgbackup sqlite3 xz-utils procps iproute2 e2fsprogs chromium prometheus"
+	rsync strace tini vim-tiny borgbackup sqlite3 xz-utils procps iproute2 e2fsprogs chromium prometheus"
 # To build and check the Debian package.
 DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 # For scripts/lint.
 # shellcheck disable=SC2034 # scripts/test reads it
 LINT_PACKAGES="clang clang-format clang-tidy flake8 shellcheck mandoc"
-# For the tests of the package, ClickHouse and emacs in scripts/test --all.
+# For the tests of the package and of other programs in scripts/test --all.
 # shellcheck disable=SC2034 # scripts/test reads it
-ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox"
+ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox nginx-light redis-server"
 # For libFuzzer in scripts/test --explore; llvm puts function names into its reports.
 # shellcheck disable=SC2034 # scripts/test reads it
 FUZZ_PACKAGES="clang libclang-rt-dev llvm"

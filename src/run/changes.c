@@ -25,10 +25,12 @@ struct watched_name {
 	char *name;
 };
 
-int changes_init(struct changes *changes)
+int changes_init(struct changes *changes, int wake_fd)
 {
-	*changes = (struct changes){
-		.inotify_fd = -1, .mounts_fd = proc_open_mounts(), .pause_ms = PAUSE_MIN_MS};
+	*changes = (struct changes){.inotify_fd = -1,
+				    .mounts_fd = proc_open_mounts(),
+				    .wake_fd = wake_fd,
+				    .pause_ms = PAUSE_MIN_MS};
 	return changes->mounts_fd < 0 ? -errno : 0;
 }
 
@@ -90,13 +92,18 @@ static bool take_events(struct changes *changes)
 	return matters;
 }
 
-void changes_await(struct changes *changes)
+void changes_await(struct changes *changes, msec_t limit_ms)
 {
-	struct pollfd fds[] = {{changes->inotify_fd, POLLIN, 0}, {changes->mounts_fd, POLLPRI, 0}};
-	msec_t end_ms = msec_monotonic() + msec_max(changes->pause_ms, (msec_t)changes->file_count *
-									       PAUSE_PER_FILE_MS);
+	struct pollfd fds[] = {
+		{changes->inotify_fd, POLLIN, 0},
+		{changes->mounts_fd, POLLPRI, 0},
+		{changes->wake_fd, POLLIN, 0},
+	};
+	msec_t pause_ms =
+		msec_max(changes->pause_ms, (msec_t)changes->file_count * PAUSE_PER_FILE_MS);
+	msec_t end_ms = msec_min(msec_monotonic() + pause_ms, limit_ms);
 
-	while (msec_monotonic() < end_ms && message_poll(fds, 2, end_ms)) {
+	while (msec_monotonic() < end_ms && message_poll(fds, 3, end_ms) && !fds[2].revents) {
 		message_poll(NULL, 0, msec_monotonic() + MERGE_MS);
 		if (take_events(changes) || fds[1].revents) {
 			changes->pause_ms = PAUSE_MIN_MS;
@@ -108,5 +115,7 @@ void changes_await(struct changes *changes)
 
 bool changes_await_mounts(struct changes *changes, msec_t end_ms)
 {
-	return message_poll(&(struct pollfd){changes->mounts_fd, POLLPRI, 0}, 1, end_ms);
+	struct pollfd fds[] = {{changes->mounts_fd, POLLPRI, 0}, {changes->wake_fd, POLLIN, 0}};
+
+	return message_poll(fds, 2, end_ms) && fds[0].revents;
 }

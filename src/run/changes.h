@@ -15,6 +15,7 @@
 struct changes {
 	int inotify_fd; /* -1: not opened yet, or the user's limit is reached */
 	int mounts_fd;
+	int wake_fd;                /* every sleep ends when this is readable */
 	struct watched_name *names; /* the components of the path */
 	size_t name_count;
 	size_t name_capacity;
@@ -25,14 +26,15 @@ struct changes {
 };
 
 /* Returns 0 or a negative errno. The descriptors last as long as the process. */
-int changes_init(struct changes *changes);
+int changes_init(struct changes *changes, int wake_fd);
 
 /* Call it before the path is looked up again. */
 void changes_forget_names(struct changes *changes);
 /* Watch one name of a directory, or all if name is NULL. Call it before reading the directory. */
 void changes_watch(struct changes *changes, int dir_fd, const char *name);
 
-void changes_await(struct changes *changes);
+/* The sleep ends at limit_ms at the latest. */
+void changes_await(struct changes *changes, msec_t limit_ms);
 /* Sleep until end_ms. Returns true, and earlier, if anything was mounted or unmounted. */
 bool changes_await_mounts(struct changes *changes, msec_t end_ms);
 

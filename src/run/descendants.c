@@ -3,50 +3,65 @@
 #include <dirent.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "src/base/mem.h"
 #include "src/run/proc.h"
-#include "src/run/run.h"
-
-struct process {
-	pid_t pid;
-	pid_t parent;
-};
 
 struct processes {
-	struct process *items;
+	struct proc_process *items;
 	size_t count;
 	size_t capacity;
 };
 
-static struct processes list_processes(void)
+/* ---- finding them ---- */
+
+static void add_process(struct processes *all, const struct proc_process *process)
 {
-	struct processes all = {0};
+	all->items = mem_grow(all->items, all->count, &all->capacity, sizeof(*all->items));
+	all->items[all->count++] = *process;
+}
+
+static void add_visible(struct processes *all)
+{
 	DIR *dir = opendir("/proc");
+	struct proc_process process;
 
 	if (!dir)
-		return all;
+		return;
 	for (const struct dirent *entry; (entry = readdir(dir));) {
 		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		if (pid <= 0)
-			continue;
-		all.items = mem_grow(all.items, all.count, &all.capacity, sizeof(*all.items));
-		all.items[all.count++] = (struct process){pid, proc_parent_of(pid)};
+		if (pid > 0 && proc_read_process(pid, &process))
+			add_process(all, &process);
 	}
 	closedir(dir);
-	return all;
+}
+
+/* A process that was found hidden may be visible now, or another one may have its ID. */
+static bool is_hidden_child(pid_t pid)
+{
+	struct proc_process process;
+
+	return hidden_is_child(pid) && !proc_read_process(pid, &process);
+}
+
+static bool is_spared_daemon(const struct descendants *descendants, pid_t pid)
+{
+	return descendants->spares_daemons && pid != descendants->command &&
+	       getsid(pid) != getsid(0);
 }
 
 /* Move the children of a process after the first found_count items. Returns the new count. */
-static size_t collect_children(struct processes *all, size_t found_count, pid_t parent)
+static size_t collect_children(const struct descendants *descendants, struct processes *all,
+			       size_t found_count, pid_t parent)
 {
 	for (size_t i = found_count; i < all->count; i++) {
-		struct process process = all->items[i];
+		struct proc_process process = all->items[i];
 
-		if (process.parent != parent)
+		if (process.parent != parent || is_spared_daemon(descendants, process.pid))
 			continue;
 		all->items[i] = all->items[found_count];
 		all->items[found_count++] = process;
@@ -54,38 +69,125 @@ static size_t collect_children(struct processes *all, size_t found_count, pid_t 
 	return found_count;
 }
 
-static void signal_process(pid_t pid, int number)
+/* Parents come before their children. The caller frees the items. */
+static struct processes list_descendants(const struct descendants *descendants)
 {
-	if (kill(pid, number) == 0)
-		(void)kill(pid, SIGCONT); /* it may have ended */
+	struct processes all = {0};
+	size_t count;
+
+	add_visible(&all);
+	for (size_t i = 0; i < descendants->hidden.count; i++) {
+		pid_t pid = descendants->hidden.processes[i].pid;
+
+		if (is_hidden_child(pid))
+			add_process(&all, &(struct proc_process){.pid = pid, .parent = getpid()});
+	}
+	count = collect_children(descendants, &all, 0, getpid());
+	for (size_t i = 0; i < count; i++)
+		count = collect_children(descendants, &all, count, all.items[i].pid);
+	all.count = count;
+	return all;
 }
 
-bool descendants_exist(void)
+static bool may_miss_hidden(const struct descendants *descendants)
 {
+	return descendants->sweep.number ? descendants->hidden.untried_count > 0
+					 : proc_hides_processes();
+}
+
+bool descendants_exist(const struct descendants *descendants)
+{
+	struct processes found;
 	siginfo_t info;
 
-	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+	if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) < 0)
+		return false;
+	if (!descendants->spares_daemons || descendants->command)
+		return true;
+	found = list_descendants(descendants);
+	free(found.items);
+	return found.count > 0 || may_miss_hidden(descendants);
 }
 
-void descendants_signal(int number)
+/* ---- signalling them ---- */
+
+static bool is_spared(const struct descendants *descendants, pid_t pid)
 {
-	struct processes all = list_processes();
-	size_t count = collect_children(&all, 0, getpid());
+	return (descendants->sweep.spares_command && pid == descendants->command) ||
+	       (descendants->sweep.spares_group && getpgid(pid) == descendants->group);
+}
+
+static void signal_process(const struct descendants *descendants,
+			   const struct proc_process *process, struct roster *roster)
+{
+	/* A setuid program may refuse the signal, and any process may have ended. */
+	if (!is_spared(descendants, process->pid) &&
+	    kill(process->pid, descendants->sweep.number) == 0 && roster && !process->is_zombie)
+		roster_add(roster, process);
+	(void)kill(process->pid, SIGCONT);
+}
+
+/* The first search is for any hidden process. Later ones are for a child that is still missing. */
+static bool needs_search(const struct descendants *descendants, size_t found_count)
+{
+	return found_count == 0 || (descendants->hidden.pid_max == 0 && proc_hides_processes());
+}
+
+void descendants_signal(struct descendants *descendants, const struct job_sweep *sweep,
+			struct roster *roster)
+{
+	struct hidden *hidden = &descendants->hidden;
+	struct processes found;
 	size_t reaper_count = 0;
 
-	for (size_t i = 0; i < count; i++)
-		count = collect_children(&all, count, all.items[i].pid);
+	descendants->sweep = *sweep;
+	if (descendants->command && is_hidden_child(descendants->command))
+		hidden_add(hidden, descendants->command);
+	found = list_descendants(descendants);
 	/*
 	 * Parents come first, so that a script does not go on to its next command. But the reaper
 	 * of a nested zkrun holds a lock for other processes, and is spared until they are gone.
 	 */
-	for (size_t i = 0; i < count; i++) {
-		if (proc_has_name(all.items[i].pid, REAPER_NAME))
-			all.items[reaper_count++] = all.items[i];
+	for (size_t i = 0; i < found.count; i++) {
+		const struct proc_process *process = &found.items[i];
+
+		for (size_t k = 0; !*process->name && k < hidden->count; k++)
+			if (hidden->processes[k].pid == process->pid)
+				hidden->processes[k].last_signal = sweep->number;
+		if (strcmp(process->name, REAPER_NAME) == 0)
+			found.items[reaper_count++] = *process;
 		else
-			signal_process(all.items[i].pid, number);
+			signal_process(descendants, process, roster);
 	}
-	for (size_t i = 0; i < reaper_count; i++)
-		signal_process(all.items[i].pid, reaper_count == count ? number : SIGCONT);
-	free(all.items);
+	for (size_t i = 0; i < reaper_count; i++) {
+		if (reaper_count == found.count)
+			signal_process(descendants, &found.items[i], roster);
+		else
+			(void)kill(found.items[i].pid, SIGCONT); /* it may have ended */
+	}
+	if (needs_search(descendants, found.count))
+		hidden_begin_search(hidden);
+	free(found.items);
+}
+
+bool descendants_pursue(struct descendants *descendants, struct roster *roster)
+{
+	struct hidden *hidden = &descendants->hidden;
+	bool is_searching = hidden_search(hidden);
+
+	for (size_t i = 0; i < hidden->count; i++) {
+		struct hidden_process *process = &hidden->processes[i];
+
+		if (process->last_signal == descendants->sweep.number ||
+		    !is_hidden_child(process->pid) || is_spared_daemon(descendants, process->pid))
+			continue;
+		process->last_signal = descendants->sweep.number;
+		signal_process(descendants, &(struct proc_process){.pid = process->pid}, roster);
+	}
+	return is_searching;
+}
+
+void descendants_release(struct descendants *descendants)
+{
+	hidden_release(&descendants->hidden);
 }

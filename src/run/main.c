@@ -13,24 +13,35 @@
 #include "src/run/proc.h"
 
 static const char help[] =
-	"usage: zkrun lock [-ns] [-w SECONDS] [--holders N] FILE COMMAND [ARG...]\n"
-	"       zkrun register [-n] [-w SECONDS] FILE VALUE COMMAND [ARG...]\n"
-	"       zkrun watch PATH COMMAND [ARG...]\n"
-	"       zkrun wait [-n] [-w SECONDS] [--gone] PATH\n"
+	"usage: zkrun lock [OPTION...] FILE COMMAND [ARG...]\n"
+	"       zkrun register [OPTION...] FILE VALUE COMMAND [ARG...]\n"
+	"       zkrun watch [OPTION...] PATH COMMAND [ARG...]\n"
+	"       zkrun wait [OPTION...] PATH\n"
 	"\n"
 	"Coordinate commands across machines, with paths on a zkfs mount.\n"
+	"COMMAND can be -c and a line for the shell.\n"
 	"\n"
-	"  lock         run COMMAND only while it holds the lock of FILE\n"
-	"  register     keep FILE, with VALUE in it, as long as COMMAND runs\n"
-	"  watch        run COMMAND now, and after each change of a file or tree\n"
-	"  wait         wait until PATH exists\n"
+	"  lock              run COMMAND only while it holds the lock of FILE\n"
+	"  register          keep FILE, with VALUE in it, as long as COMMAND runs\n"
+	"  watch             run COMMAND now, and after each change of a file or tree\n"
+	"  wait              wait until PATH exists\n"
 	"\n"
-	"  -n           exit with status 1 instead of waiting\n"
-	"  -w SECONDS   exit with status 1 after waiting that long\n"
-	"  -E STATUS    use that status instead of 1\n"
-	"  -s           take a shared lock\n"
-	"  --holders N  let up to N commands run at a time\n"
-	"  --gone       wait until PATH does not exist\n"
+	"  -n                exit with status 1 instead of waiting\n"
+	"  -w SECONDS        exit with status 1 after waiting that long\n"
+	"  -E STATUS         use that status instead of 1\n"
+	"  -v                report waiting, the holders, the grant and the release\n"
+	"  --grace SECONDS   let processes finish for that long, instead of 4 seconds\n"
+	"lock:\n"
+	"  -s                take a shared lock\n"
+	"  --holders N       let up to N commands run at a time\n"
+	"  --keep            after a success, leave the remaining processes running\n"
+	"  --once KEY        skip COMMAND if FILE has KEY, and store KEY after a success\n"
+	"watch:\n"
+	"  --settle SECONDS  wait until nothing has changed for that long\n"
+	"  --retry SECONDS   repeat a failed run after that time\n"
+	"  --no-initial      skip the first run\n"
+	"wait:\n"
+	"  --gone            wait until PATH does not exist\n"
 	"\n"
 	"Exit status 75 means that the lock was lost. See zkrun(1).\n";
 
@@ -40,22 +51,34 @@ static const struct verb {
 	const char *operands; /* for the error message */
 	int operand_count;    /* before the command */
 } verbs[] = {
-	[RUN_LOCK] = {"lock", "hnwEsxH", "a file and a command", 1},
-	[RUN_REGISTER] = {"register", "hnwE", "a file, a value and a command", 2},
-	[RUN_WATCH] = {"watch", "h", "a path and a command", 1},
-	[RUN_WAIT] = {"wait", "hnwEG", "one path", 1},
+	[RUN_LOCK] = {"lock", "hvnwEgsxHKO", "a file and a command", 1},
+	[RUN_REGISTER] = {"register", "hvnwEg", "a file, a value and a command", 2},
+	[RUN_WATCH] = {"watch", "hvgSRI", "a path and a command", 1},
+	[RUN_WAIT] = {"wait", "hvnwEG", "one path", 1},
 };
 
 static const struct option long_options[] = {
 	{"conflict-exit-code", required_argument, NULL, 'E'},
 	{"exclusive", no_argument, NULL, 'x'},
 	{"gone", no_argument, NULL, 'G'},
+	{"grace", required_argument, NULL, 'g'},
 	{"help", no_argument, NULL, 'h'},
 	{"holders", required_argument, NULL, 'H'},
+	{"keep", no_argument, NULL, 'K'},
+	{"no-initial", no_argument, NULL, 'I'},
 	{"nonblock", no_argument, NULL, 'n'},
+	{"once", required_argument, NULL, 'O'},
+	{"retry", required_argument, NULL, 'R'},
+	{"settle", required_argument, NULL, 'S'},
 	{"shared", no_argument, NULL, 's'},
 	{"timeout", required_argument, NULL, 'w'},
+	{"verbose", no_argument, NULL, 'v'},
 	{"wait", required_argument, NULL, 'w'},
+	/* These abbreviations were unique in release 1.2.0. */
+	{"g", no_argument, NULL, 'G'},
+	{"n", no_argument, NULL, 'n'},
+	{"no", no_argument, NULL, 'n'},
+	{"s", no_argument, NULL, 's'},
 	{0},
 };
 
@@ -89,38 +112,79 @@ static int parse_integer(const char *option, int min, int max)
 	return (int)number;
 }
 
-static msec_t parse_seconds(void)
+static msec_t parse_seconds(const char *option, double min)
 {
 	char *end;
 	double seconds = strtod(optarg, &end);
 
-	if (end == optarg || *end || !(seconds >= 0 && seconds <= INT_MAX))
-		errx(RUN_EXIT_USAGE, "-w needs a number of seconds, such as 2.5");
+	if (end == optarg || *end || !(seconds >= min && seconds <= INT_MAX))
+		errx(RUN_EXIT_USAGE, "%s needs a%s number of seconds, such as 2.5", option,
+		     min > 0 ? " positive" : "");
 	return (msec_t)(seconds * 1000);
+}
+
+/* An empty key, as from a failed command substitution, would match a new file. */
+static const char *parse_key(void)
+{
+	if (optarg[strspn(optarg, " \t\n\v\f\r")] == '\0')
+		errx(RUN_EXIT_USAGE, "--once needs a key that is not empty");
+	return optarg;
 }
 
 static void take_option(struct run_options *options, int option)
 {
-	if (option == 'h')
+	switch (option) {
+	case 'h':
 		print_and_exit(help);
-	else if (option == 'n' || option == 'w')
-		options->wait_ms = msec_min(options->wait_ms, option == 'n' ? 0 : parse_seconds());
-	else if (option == 'E')
+	case 'v':
+		options->is_verbose = true;
+		break;
+	case 'n':
+		options->wait_ms = 0;
+		break;
+	case 'w':
+		options->wait_ms = msec_min(options->wait_ms, parse_seconds("-w", 0));
+		break;
+	case 'E':
 		options->conflict_status = parse_integer("-E", 0, 255);
-	else if (option == 'H')
+		break;
+	case 'g':
+		options->grace_ms = parse_seconds("--grace", 0);
+		break;
+	case 'H':
 		options->holder_count = parse_integer("--holders", 1, RUN_HOLDERS_MAX);
-	else if (option == 'G')
+		break;
+	case 'K':
+		options->keeps_processes = true;
+		break;
+	case 'O':
+		options->once_key = parse_key();
+		break;
+	case 'S':
+		options->settle_ms = parse_seconds("--settle", 0);
+		break;
+	case 'R':
+		options->retry_ms = parse_seconds("--retry", 0.001);
+		break;
+	case 'I':
+		options->skips_first_run = true;
+		break;
+	case 'G':
 		options->awaits_removal = true;
-	else
+		break;
+	default:
 		options->is_shared = option == 's';
+	}
 }
 
 /* argv[0] is the verb. Returns the operands. */
 static char **parse_options(struct run_options *options, int argc, char **argv)
 {
+	bool has_holders = false;
+
 	for (;;) {
 		const char *word = argv[optind];
-		int option = getopt_long(argc, argv, "+:hnsxw:E:", long_options, NULL);
+		int option = getopt_long(argc, argv, "+:hnsvxw:E:", long_options, NULL);
 
 		if (option < 0)
 			break;
@@ -129,9 +193,12 @@ static char **parse_options(struct run_options *options, int argc, char **argv)
 		if (!strchr(verbs[options->verb].options, option))
 			errx(RUN_EXIT_USAGE, "%s has no option %s; see --help", argv[0], word);
 		take_option(options, option);
+		has_holders |= option == 'H';
 	}
 	if (options->is_shared && options->holder_count > 1)
 		errx(RUN_EXIT_USAGE, "-s and --holders exclude each other");
+	if (options->once_key && (options->is_shared || has_holders))
+		errx(RUN_EXIT_USAGE, "--once excludes -s and --holders");
 	return argv + optind;
 }
 
@@ -147,6 +214,19 @@ static char *make_absolute(const char *path)
 	return mem_printf("%s/%s", dir, path);
 }
 
+static char **parse_shell_line(char **words)
+{
+	static char *command[] = {"/bin/sh", "-c", NULL, NULL};
+	char *shell = getenv("SHELL");
+
+	if (!words[1] || words[2])
+		errx(RUN_EXIT_USAGE, "%s needs exactly one argument", words[0]);
+	if (shell && *shell)
+		command[0] = shell;
+	command[2] = words[1];
+	return command;
+}
+
 static void parse_operands(struct run_options *options, char **operands)
 {
 	const struct verb *verb = &verbs[options->verb];
@@ -158,7 +238,9 @@ static void parse_operands(struct run_options *options, char **operands)
 		command++;
 	if (!operands[0] || !*operands[0] || !*command != (options->verb == RUN_WAIT))
 		errx(RUN_EXIT_USAGE, "%s needs %s; see --help", verb->name, verb->operands);
-	if (*command && **command == '-')
+	if (*command && (strcmp(*command, "-c") == 0 || strcmp(*command, "--command") == 0))
+		command = parse_shell_line(command);
+	else if (*command && **command == '-')
 		errx(RUN_EXIT_USAGE, "%s is not a command; options come before the path", *command);
 	options->path = make_absolute(operands[0]);
 	options->value = operands[1];
@@ -177,7 +259,7 @@ static char **copy_words(char **words, int count)
 int main(int argc, char **argv)
 {
 	static struct run_options options = {
-		.wait_ms = RUN_NEVER, .conflict_status = 1, .holder_count = 1};
+		.wait_ms = RUN_NEVER, .grace_ms = -1, .conflict_status = 1, .holder_count = 1};
 	struct error why;
 
 	if (inherited_repair(&why) < 0)

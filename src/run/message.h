@@ -3,30 +3,37 @@
 
 #include <poll.h>
 
+#include "src/run/lease.h"
 #include "src/run/run.h"
 
 /* The parts of zkrun send each other these records over socket pairs. */
 enum message_kind {
 	/* From the front to the reaper: */
-	MESSAGE_SIGNAL,          /* number: a signal for the command */
-	MESSAGE_TERMINAL_SIGNAL, /* number: a signal that the command has received too */
+	MESSAGE_SIGNAL,       /* number: a signal that was sent to the front alone */
+	MESSAGE_GROUP_SIGNAL, /* number: a signal that was sent to the process group */
+	/* From the reaper to the front, which reports all its signals and then returns this: */
+	MESSAGE_SIGNALS_END,
 	/* From the task to the reaper, and from there to the front: */
 	MESSAGE_NOTE, /* text: a line for standard error */
 	MESSAGE_EXIT, /* number: the exit status */
 	/* From the task to the reaper: */
-	MESSAGE_LEASE, /* number: the lock's descriptor; token, term_ms and kill_ms */
-	MESSAGE_START, /* number: the ID of the path's mount */
-	MESSAGE_LOST,  /* text: the reason */
+	MESSAGE_LEASE,  /* number: the lock's descriptor; token and lease */
+	MESSAGE_START,  /* number: the ID of the path's mount */
+	MESSAGE_STOP,   /* number: the exit status; text: the reason; end_ms: see JOB_MUST_STOP */
+	MESSAGE_LOST,   /* text: the reason */
+	MESSAGE_STORED, /* number: the exit status */
 	/* From the reaper to the task: */
-	MESSAGE_ENDED,
+	MESSAGE_ENDED, /* number: the status of the command */
+	MESSAGE_STORE,
 };
 
 struct message {
 	enum message_kind kind;
 	int number;
+	int count; /* of a signal */
 	int64_t token;
-	msec_t term_ms; /* when the command gets SIGTERM, unless another lease follows */
-	msec_t kill_ms;
+	struct lease_answer lease;
+	msec_t end_ms;
 	char text[1024];
 };
 

@@ -1,14 +1,18 @@
 #include "src/run/proc.h"
 
+#include <ctype.h>
 #include <fcntl.h>
+#include <mntent.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include "src/base/mount_table.h"
 
 enum { HEAD_SIZE = 512, TABLE_READS_MAX = 3 };
+enum { PID_LIMIT = 4194304 }; /* the kernel's PID_MAX_LIMIT */
 
 /* The text is empty if the file cannot be read. */
 static void read_head(const char *path, char ret_text[HEAD_SIZE])
@@ -21,26 +25,21 @@ static void read_head(const char *path, char ret_text[HEAD_SIZE])
 		close(fd);
 }
 
-/* Returns the number after a key in the first lines of a file, or -1. */
-static long read_number(const char *path, const char *key)
+/* Returns the number after a key, or -1. */
+static long find_number(const char *text, const char *key)
 {
-	char text[HEAD_SIZE];
-	const char *found;
+	const char *found = strstr(text, key);
 
-	read_head(path, text);
-	found = strstr(text, key);
 	return found ? strtol(found + strlen(key), NULL, 10) : -1;
 }
 
-bool proc_has_name(pid_t pid, const char *name)
+/* The same for the first lines of a file. */
+static long read_number(const char *path, const char *key)
 {
-	struct proc_path path;
 	char text[HEAD_SIZE];
 
-	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/comm", (int)pid); /* it fits */
-	read_head(path.text, text);
-	text[strcspn(text, "\n")] = '\0';
-	return strcmp(text, name) == 0;
+	read_head(path, text);
+	return find_number(text, key);
 }
 
 bool proc_is_usable(void)
@@ -48,13 +47,61 @@ bool proc_is_usable(void)
 	return read_number("/proc/self/status", "\nPid:") == getpid();
 }
 
-/* The file "stat" can block while an execve(2) of the process waits for a hung mount. */
-pid_t proc_parent_of(pid_t pid)
+bool proc_hides_processes(void)
 {
+	FILE *mounts = setmntent("/proc/self/mounts", "re");
+	struct mntent entry;
+	char line[HEAD_SIZE];
+	bool hides = false;
+
+	if (!mounts)
+		return true;
+	while (getmntent_r(mounts, &entry, line, sizeof(line)))
+		if (strcmp(entry.mnt_dir, "/proc") == 0)
+			hides = hasmntopt(&entry, "hidepid") != NULL;
+	endmntent(mounts);
+	return hides;
+}
+
+/* The option subset=pid hides that file. */
+pid_t proc_pid_max(void)
+{
+	long pid_max = read_number("/proc/sys/kernel/pid_max", "");
+
+	return pid_max > 0 ? (pid_t)pid_max : PID_LIMIT;
+}
+
+/* The file "stat" can block while an execve(2) of the process waits for a hung mount. */
+bool proc_read_process(pid_t pid, struct proc_process *ret_process)
+{
+	struct proc_process process = {.pid = pid};
 	struct proc_path path;
+	char text[HEAD_SIZE];
+	const char *name = text + strlen("Name:\t");
 
 	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/status", (int)pid); /* it fits */
-	return (pid_t)read_number(path.text, "\nPPid:");
+	read_head(path.text, text);
+	process.parent = (pid_t)find_number(text, "\nPPid:");
+	if (process.parent < 0)
+		return false;
+	process.is_zombie = strstr(text, "\nState:\tZ") != NULL;
+	process.name[0] = '?';
+	for (size_t i = 0; i < sizeof(process.name) - 1 && name[i] != '\n'; i++)
+		process.name[i] = isprint((unsigned char)name[i]) ? name[i] : (char)'?';
+	*ret_process = process;
+	return true;
+}
+
+/* The kernel has put the arguments one after the other. */
+int proc_set_name(char **argv, const char *name)
+{
+	size_t size = 0;
+
+	for (char **word = argv; *word == argv[0] + size; word++)
+		size += strlen(*word) + 1;
+	memset(argv[0], 0, size);
+	(void)snprintf(argv[0], size, "%s", name); /* it may be cut */
+	return prctl(PR_SET_NAME, name);
 }
 
 long proc_mount_of(int fd)
@@ -109,6 +156,19 @@ bool proc_is_zkfs(long mount_id)
 bool proc_is_unmounted(long mount_id)
 {
 	return kind_of(mount_id) == UNLISTED;
+}
+
+bool proc_is_private(long mount_id)
+{
+	struct mount_table table;
+	bool is_private = false;
+
+	mount_table_init(&table);
+	for (size_t i = 0; i < table.count; i++)
+		if (table.entries[i].id == mount_id)
+			is_private = !table.entries[i].peer_group && !table.entries[i].master_group;
+	mount_table_release(&table);
+	return is_private;
 }
 
 int proc_open_mounts(void)

@@ -9,10 +9,25 @@
 /* Whether /proc is mounted, and belongs to the PID namespace of this process. */
 bool proc_is_usable(void);
 
-bool proc_has_name(pid_t pid, const char *name);
+/* Whether it has the option hidepid. */
+bool proc_hides_processes(void);
+/* Returns a number that no process ID exceeds. */
+pid_t proc_pid_max(void);
+
+struct proc_process {
+	pid_t pid;
+	pid_t parent;
+	bool is_zombie;
+	char name[16]; /* printable ASCII; empty if the process is hidden */
+};
+
+/* Returns false if the process does not exist, or is hidden. */
+bool proc_read_process(pid_t pid, struct proc_process *ret_process);
+
+/* Replace the name and the arguments that ps(1) shows for this process. Returns 0 or -1. */
+int proc_set_name(char **argv, const char *name);
 
 /* These return -1 if the answer is unknown. */
-pid_t proc_parent_of(pid_t pid);
 long proc_mount_of(int fd);
 long proc_mount_of_workdir(void);
 
@@ -20,6 +35,9 @@ long proc_mount_of_workdir(void);
 bool proc_is_zkfs(long mount_id);
 /* Whether that zkfs is certainly unmounted. If /proc does not answer, both return false. */
 bool proc_is_unmounted(long mount_id);
+
+/* Whether that mount certainly neither receives nor shares mounts; see mount_namespaces(7). */
+bool proc_is_private(long mount_id);
 
 /* Returns a descriptor that reports POLLPRI once after a mount or an unmount, or -1. */
 int proc_open_mounts(void);

@@ -1,242 +1,209 @@
 #include "src/run/reaper.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
-#include <signal.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "src/base/mem.h"
+#include "src/run/command.h"
 #include "src/run/descendants.h"
+#include "src/run/job.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
+#include "src/run/signals.h"
 #include "src/run/task.h"
-
-enum {
-	GRACE_MS = 1500,    /* between SIGTERM and SIGKILL, if there is no lease */
-	OUTLAST_MS = 600,   /* how long that grace may keep a registration after its command */
-	KILL_STEP_MS = 10,  /* the shortest time between two rounds of SIGKILL */
-	SURVIVAL_MS = 1000, /* processes that survive SIGKILL for this long are reported */
-	ONE_TRY_MS = 10000, /* how long -n waits for an answer */
-};
 
 struct reaper {
 	const struct run_options *options;
+	struct job job;
+	struct command command;
+	struct descendants descendants;
 	int front_fd; /* -1: the front is gone */
 	int signal_fd;
-	int task_fds[2];      /* this thread's end, and the task's */
-	struct message lease; /* the last one */
-	pid_t command;        /* 0: none is running */
-	bool has_started;
-	long mount_id; /* of the path, at the last MESSAGE_START */
-	int status;    /* -1: not decided. Once it is, no command starts */
-	bool has_reported;
-	msec_t wait_end_ms;
-	msec_t kill_ms;       /* RUN_NEVER until SIGTERM has been sent */
-	msec_t first_kill_ms; /* 0 until SIGKILL has been sent */
+	int task_fds[2];       /* this thread's end, and the task's */
+	int lock_fd;           /* -1: there is no lease yet */
+	int command_status;    /* of the last command that has ended */
+	struct message reason; /* the task's last MESSAGE_STOP or MESSAGE_LOST */
+	bool has_named_killed;
 };
 
-/* The first reason to exit gives the status. */
-static void decide(struct reaper *reaper, int status)
+static msec_t feed(struct reaper *reaper, const struct job_event *event);
+
+static void feed_number(struct reaper *reaper, enum job_event_kind kind, int number)
 {
-	if (reaper->status < 0)
-		reaper->status = status;
+	feed(reaper, &(struct job_event){.kind = kind, .number = number});
 }
 
-static void fail(struct reaper *reaper, int error)
+/* ---- messages for the user ---- */
+
+static void say(const struct reaper *reaper, const char *text)
 {
-	message_send_text(reaper->front_fd, MESSAGE_NOTE, "cannot start: %s", strerror(-error));
-	decide(reaper, RUN_EXIT_SYSTEM);
+	message_send_text(reaper->front_fd, MESSAGE_NOTE, "%s: %s", reaper->options->path, text);
 }
 
-/* The reaper may run longer than its parent, so it must close the caller's pipes. */
-static void report_status(struct reaper *reaper)
+static void say_stopping(const struct reaper *reaper, const char *why)
 {
-	if (reaper->has_reported)
-		return;
-	reaper->has_reported = true;
-	message_send_number(reaper->front_fd, MESSAGE_EXIT, reaper->status);
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		close(fd);
-}
+	const struct run_options *options = reaper->options;
 
-/* ---- starting the command ---- */
-
-/* The directory or its mount may have been replaced. A bare mount point is never entered. */
-static void enter_again(const struct reaper *reaper, const char *workdir)
-{
-	int fd = open(workdir, O_PATH | O_DIRECTORY | O_CLOEXEC);
-	struct stat old;
-
-	if (fd >= 0 && proc_is_zkfs(proc_mount_of(fd)) && fchdir(fd) == 0)
-		return;
-	/* The old directory may be intact, although its path is gone or not searchable. */
-	if (proc_mount_of_workdir() != reaper->mount_id || stat(".", &old) < 0 || old.st_nlink == 0)
-		dprintf(STDERR_FILENO, "zkrun: cannot enter the working directory %s again\n",
-			workdir);
-}
-
-/* Another mount may hang, which must not block a command that has a lock or a registration. */
-static bool must_enter_again(const struct reaper *reaper)
-{
-	long mount_id = proc_mount_of_workdir();
-
-	return reaper->options->verb == RUN_WATCH || mount_id == reaper->mount_id ||
-	       proc_is_unmounted(mount_id);
-}
-
-static _Noreturn void exec_command(const struct reaper *reaper, pid_t parent, const int gate[2])
-{
-	char **command = reaper->options->command;
-	const char *workdir = reaper->options->workdir;
-	sigset_t none;
-	char byte;
-
-	close(gate[1]);
-	if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || read(gate[0], &byte, 1) < 0 ||
-	    getppid() != parent)
-		_exit(RUN_EXIT_SYSTEM);
-	if (reaper->options->verb == RUN_LOCK &&
-	    putenv(mem_printf("ZKFS_LOCK_TOKEN=%" PRId64, reaper->lease.token)) != 0)
-		_exit(RUN_EXIT_SYSTEM);
-	(void)signal(SIGXFSZ, SIG_DFL); /* inherited_repair has ignored it */
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
-	if (workdir && must_enter_again(reaper))
-		enter_again(reaper, workdir);
-	execvp(command[0], command);
-	dprintf(STDERR_FILENO, "zkrun: cannot run %s: %s\n", command[0], strerror(errno));
-	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
-	if (!reaper->has_started)
-		message_send_number(reaper->task_fds[1], MESSAGE_EXIT, RUN_EXIT_COMMAND);
-	_exit(RUN_EXIT_COMMAND);
-}
-
-/*
- * The command stays in the caller's process group, and so has the terminal. The reaper leaves
- * before the command runs, so that signals to that group neither stop nor kill it. It leaves the
- * session too: otherwise the command's exit could orphan the group, which can cause SIGHUP.
- */
-static void start_command(struct reaper *reaper)
-{
-	pid_t self = getpid();
-	pid_t child;
-	int gate[2];
-
-	if (pipe2(gate, O_CLOEXEC) < 0) {
-		fail(reaper, -errno);
-		return;
-	}
-	child = fork();
-	if (child == 0)
-		exec_command(reaper, self, gate);
-	if (child < 0)
-		fail(reaper, -errno);
+	if (reaper->descendants.command)
+		message_send_text(reaper->front_fd, MESSAGE_NOTE, "%s: %s; stopping %s",
+				  options->path, why, options->command[0]);
 	else
-		reaper->command = child;
-	if (reaper->options->verb != RUN_WATCH)
-		(void)setsid(); /* it fails only for the leader of a group */
-	close(gate[0]);
-	close(gate[1]);
-	reaper->has_started = true;
-	reaper->wait_end_ms = RUN_NEVER;
+		say(reaper, why);
 }
 
-/* ---- stopping it ---- */
-
-static bool is_stopping(const struct reaper *reaper)
+static void say_notice(const struct reaper *reaper, enum job_notice notice)
 {
-	return reaper->kill_ms != RUN_NEVER;
-}
-
-static void stop_descendants(struct reaper *reaper)
-{
-	const struct message *lease = &reaper->lease;
-	msec_t grace_ms = lease->number < 0 ? GRACE_MS : lease->kill_ms - lease->term_ms;
-
-	if (is_stopping(reaper))
-		return;
-	reaper->kill_ms = msec_min(msec_monotonic() + grace_ms, lease->kill_ms);
-	if (descendants_exist())
-		descendants_signal(SIGTERM);
-}
-
-static void lose_lock(struct reaper *reaper, const char *why)
-{
-	if (is_stopping(reaper))
-		return;
-	message_send_text(reaper->front_fd, MESSAGE_NOTE, "%s: %s; stopping %s",
-			  reaper->options->path, why, reaper->options->command[0]);
-	decide(reaper, RUN_EXIT_LOST);
-	stop_descendants(reaper);
-}
-
-/* Returns the time of the next round. */
-static msec_t kill_descendants(struct reaper *reaper)
-{
-	msec_t overdue_ms;
-
-	if (msec_monotonic() < reaper->kill_ms)
-		return reaper->kill_ms;
-	descendants_signal(SIGKILL);
-	if (!reaper->first_kill_ms)
-		reaper->first_kill_ms = msec_monotonic();
-	overdue_ms = msec_monotonic() - reaper->first_kill_ms;
-	if (overdue_ms >= SURVIVAL_MS && !reaper->has_reported) {
+	switch (notice) {
+	case JOB_NO_NOTICE:
+		break;
+	case JOB_NOTICE_STOPPING:
+		say_stopping(reaper, reaper->reason.text);
+		break;
+	case JOB_NOTICE_UNCONFIRMED:
+		say_stopping(reaper, "the lock was not confirmed in time");
+		break;
+	case JOB_NOTICE_NO_ANSWER:
+		say(reaper, "the mount or its servers did not answer");
+		break;
+	case JOB_NOTICE_SURVIVOR:
 		message_send_text(reaper->front_fd, MESSAGE_NOTE,
 				  "%s: a process has survived SIGKILL; " REAPER_NAME
 				  " %d waits for it",
 				  reaper->options->path, (int)getpid());
-		report_status(reaper);
+		break;
+	case JOB_NOTICE_KEY_NOT_STORED:
+		say(reaper, "the key is not stored, because the job was interrupted");
+		break;
+	case JOB_NOTICE_KEY_UNKNOWN:
+		say(reaper, "the command has succeeded, but the key may not be stored");
+		break;
 	}
-	return msec_monotonic() + KILL_STEP_MS + msec_min(overdue_ms / 4, SURVIVAL_MS);
+}
+
+static void say_roster(const struct reaper *reaper, const struct roster *roster)
+{
+	const struct job *job = &reaper->job;
+	bool is_kill = reaper->descendants.sweep.number == SIGKILL;
+	struct buf text;
+
+	if (roster->count == 0)
+		return;
+	buf_init(&text, SIZE_MAX); /* the roster bounds it */
+	buf_printf(&text, "sent %s to ", is_kill ? "SIGKILL" : "SIGTERM");
+	roster_format(roster, &text);
+	if (!is_kill && job->phase > JOB_RUNNING)
+		buf_append_text(&text, ", which the command has left running");
+	if (!job->is_in_danger && is_kill)
+		buf_append_text(&text, "; see --grace");
+	else if (!job->is_in_danger && !job->was_told_to_stop && job->status == 0)
+		buf_append_text(&text, "; see --keep and --grace");
+	buf_append(&text, "", 1);
+	say(reaper, (const char *)text.data);
+	buf_release(&text);
+}
+
+/* ---- orders ---- */
+
+static void fail(struct reaper *reaper, int error)
+{
+	message_send_text(reaper->front_fd, MESSAGE_NOTE, "cannot start: %s", strerror(-error));
+	feed_number(reaper, JOB_MUST_EXIT, RUN_EXIT_SYSTEM);
+}
+
+/* Returns 0 or a negative errno. */
+static int start_command(struct reaper *reaper)
+{
+	pid_t child = command_start(&reaper->command);
+
+	if (child < 0)
+		return child;
+	reaper->descendants.command = child;
+	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
+	reaper->command.failure_fd = -1;
+	return 0;
+}
+
+/* Only the first round of SIGKILL is reported. */
+static void sweep(struct reaper *reaper, const struct job_sweep *sweep)
+{
+	struct roster roster = {0};
+
+	descendants_signal(&reaper->descendants, sweep, reaper->has_named_killed ? NULL : &roster);
+	reaper->has_named_killed = sweep->number == SIGKILL;
+	say_roster(reaper, &roster);
+}
+
+/* The reaper may run longer than its parent, so it must close the caller's pipes. */
+static void report_status(const struct reaper *reaper)
+{
+	message_send_number(reaper->front_fd, MESSAGE_EXIT, reaper->job.status);
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		close(fd);
+}
+
+/* The exit releases the lock too, but does not wait until other machines see that. */
+static _Noreturn void release_and_exit(const struct reaper *reaper)
+{
+	if (reaper->lock_fd >= 0 && flock(reaper->lock_fd, LOCK_UN) == 0 &&
+	    reaper->options->is_verbose && !reaper->job.is_in_danger)
+		say(reaper, "released the lock");
+	_exit(reaper->job.status);
+}
+
+/* Returns 0, or a negative errno if the command could not be started. */
+static int follow(struct reaper *reaper, const struct job_orders *orders)
+{
+	say_notice(reaper, orders->notice);
+	if (orders->forwarded_signal) /* a setuid command may refuse it */
+		(void)kill(reaper->descendants.command, orders->forwarded_signal);
+	if (orders->sweep.number)
+		sweep(reaper, &orders->sweep);
+	if (orders->tells_end)
+		message_send_number(reaper->task_fds[0], MESSAGE_ENDED, reaper->command_status);
+	if (orders->asks_for_signals)
+		message_send_number(reaper->front_fd, MESSAGE_SIGNALS_END, 0);
+	if (orders->stores_key)
+		message_send_number(reaper->task_fds[0], MESSAGE_STORE, 0);
+	if (orders->reports_status)
+		report_status(reaper);
+	if (orders->releases)
+		release_and_exit(reaper);
+	return orders->starts_command ? start_command(reaper) : 0;
+}
+
+/* Returns the time of the next turn. */
+static msec_t feed(struct reaper *reaper, const struct job_event *event)
+{
+	struct job_orders orders = job_step(&reaper->job, event, msec_monotonic());
+	int error;
+
+	/* A watch adopts only the orphans of its last run. Those of earlier runs are daemons. */
+	if (reaper->options->verb == RUN_WATCH && reaper->job.status >= 0)
+		(void)prctl(PR_SET_CHILD_SUBREAPER, 1); /* without it, they are left running */
+	error = follow(reaper, &orders);
+	if (!error)
+		return orders.wake_ms;
+	fail(reaper, error);
+	feed_number(reaper, JOB_COMMAND_EXITED, RUN_EXIT_SYSTEM);
+	return 0;
 }
 
 /* ---- events ---- */
 
-static void take_signal(struct reaper *reaper, int number, bool forwards)
+static void feed_signal(struct reaper *reaper, int number, enum job_signal_target target)
 {
-	if (reaper->command && forwards)
-		(void)kill(reaper->command, number); /* a setuid command may refuse it */
-	if (!reaper->command || reaper->options->verb == RUN_WATCH)
-		decide(reaper, RUN_EXIT_SIGNAL + number);
-}
+	const struct descendants *descendants = &reaper->descendants;
+	struct job_event event = {.kind = JOB_SIGNAL, .signal = {number, target}};
+	struct sigaction action;
 
-static void take_end_of_command(struct reaper *reaper, int status)
-{
-	reaper->command = 0;
-	if (reaper->options->verb == RUN_WATCH)
-		message_send_number(reaper->task_fds[0], MESSAGE_ENDED, 0);
-	else if (WIFSIGNALED(status))
-		decide(reaper, RUN_EXIT_SIGNAL + WTERMSIG(status));
-	else
-		decide(reaper, WEXITSTATUS(status));
-	if (reaper->options->verb == RUN_LOCK)
-		stop_descendants(reaper);
-	else if (is_stopping(reaper))
-		reaper->kill_ms = msec_min(reaper->kill_ms, msec_monotonic() + OUTLAST_MS);
-}
-
-/* The mount names this process as the holder of the lock, so an operator may send it SIGTERM. */
-static void take_own_signals(struct reaper *reaper)
-{
-	struct signalfd_siginfo info;
-	int status;
-
-	while (read(reaper->signal_fd, &info, sizeof(info)) > 0)
-		if (info.ssi_signo == SIGTERM)
-			take_signal(reaper, SIGTERM, true);
-	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
-		if (pid == reaper->command)
-			take_end_of_command(reaper, status);
+	event.signal.has_reached_command = target == JOB_TO_GROUP && descendants->command &&
+					   getpgid(descendants->command) == descendants->group;
+	event.signal.is_ignored =
+		sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+	feed(reaper, &event);
 }
 
 static void take_front_messages(struct reaper *reaper)
@@ -244,84 +211,111 @@ static void take_front_messages(struct reaper *reaper)
 	struct message message;
 	int error;
 
-	while (!(error = message_receive(reaper->front_fd, &message)))
-		take_signal(reaper, message.number, message.kind == MESSAGE_SIGNAL);
+	if (reaper->front_fd < 0)
+		return;
+	while (!(error = message_receive(reaper->front_fd, &message))) {
+		if (message.kind == MESSAGE_SIGNALS_END)
+			feed_number(reaper, JOB_SIGNALS_END, 0);
+		for (int i = 0; i < message.count; i++)
+			feed_signal(reaper, message.number,
+				    message.kind == MESSAGE_SIGNAL ? JOB_TO_FRONT : JOB_TO_GROUP);
+	}
 	if (error == -EAGAIN)
 		return;
 	reaper->front_fd = -1;
-	decide(reaper, RUN_EXIT_SYSTEM);
-	stop_descendants(reaper);
+	feed_number(reaper, JOB_FRONT_GONE, 0);
 }
 
-/* Returns whether the task wants the command to start. */
-static bool take_task_messages(struct reaper *reaper)
+static void take_task_message(struct reaper *reaper, const struct message *message)
 {
+	struct job_event event = {
+		.number = message->number, .end_ms = message->end_ms, .lease = message->lease};
+
+	switch (message->kind) {
+	case MESSAGE_LEASE:
+		reaper->lock_fd = message->number;
+		reaper->command.token = message->token;
+		event.kind = JOB_LEASE;
+		break;
+	case MESSAGE_START:
+		reaper->command.mount_id = message->number;
+		event.kind = JOB_READY;
+		break;
+	case MESSAGE_STOP:
+	case MESSAGE_LOST:
+		reaper->reason = *message;
+		event.kind = message->kind == MESSAGE_STOP ? JOB_MUST_STOP : JOB_LOCK_LOST;
+		break;
+	case MESSAGE_STORED:
+		event.kind = JOB_KEY_STORED;
+		break;
+	case MESSAGE_EXIT:
+		event.kind = JOB_MUST_EXIT;
+		break;
+	default:
+		message_send(reaper->front_fd, message);
+		return;
+	}
+	feed(reaper, &event);
+}
+
+static void take_own_signals(struct reaper *reaper)
+{
+	struct signalfd_siginfo info;
+
+	while (read(reaper->signal_fd, &info, sizeof(info)) > 0)
+		feed_signal(reaper, (int)info.ssi_signo, JOB_TO_REAPER);
+}
+
+static void take_exits(struct reaper *reaper)
+{
+	int status;
+
+	for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+		bool was_killed = WIFSIGNALED(status);
+		int number = was_killed ? WTERMSIG(status) : WEXITSTATUS(status);
+
+		if (pid != reaper->descendants.command)
+			continue;
+		reaper->descendants.command = 0;
+		reaper->command_status = number + (was_killed ? RUN_EXIT_SIGNAL : 0);
+		feed_number(reaper, was_killed ? JOB_COMMAND_KILLED : JOB_COMMAND_EXITED, number);
+	}
+}
+
+/* Returns the time of the next turn. */
+static msec_t take_turn(struct reaper *reaper)
+{
+	struct job_event event = {.kind = JOB_TURN};
+	struct roster roster = {0};
 	struct message message;
-	bool starts = false;
+	msec_t wake_ms;
 
-	while (message_receive(reaper->task_fds[0], &message) == 0) {
-		starts |= message.kind == MESSAGE_START;
-		if (message.kind == MESSAGE_START)
-			reaper->mount_id = message.number;
-		else if (message.kind == MESSAGE_LEASE)
-			reaper->lease = message;
-		else if (message.kind == MESSAGE_LOST)
-			lose_lock(reaper, message.text);
-		else if (message.kind == MESSAGE_EXIT)
-			decide(reaper, message.number);
-		else
-			message_send(reaper->front_fd, &message);
-	}
-	return starts;
-}
-
-static void end_wait(struct reaper *reaper)
-{
-	if (reaper->options->wait_ms > 0) {
-		decide(reaper, reaper->options->conflict_status);
-		return;
-	}
-	message_send_text(reaper->front_fd, MESSAGE_NOTE,
-			  "%s: the mount or its servers did not answer", reaper->options->path);
-	decide(reaper, RUN_EXIT_NO_ANSWER);
-}
-
-static void step(struct reaper *reaper)
-{
-	struct pollfd fds[] = {
-		{reaper->signal_fd, POLLIN, 0},
-		{reaper->front_fd, POLLIN, 0},
-		{reaper->task_fds[0], POLLIN, 0},
-	};
-	bool starts;
-
-	message_poll(fds, 3,
-		     is_stopping(reaper) ? kill_descendants(reaper)
-					 : msec_min(reaper->wait_end_ms, reaper->lease.term_ms));
 	take_front_messages(reaper);
-	starts = take_task_messages(reaper);
-	/* After a pause, a command that has ended may have done so without the lock. */
-	if (msec_monotonic() >= reaper->lease.term_ms)
-		lose_lock(reaper, "the lock was not confirmed in time");
+	while (message_receive(reaper->task_fds[0], &message) == 0)
+		take_task_message(reaper, &message);
 	take_own_signals(reaper);
-	if (reaper->status >= 0)
-		return;
-	if (starts)
-		start_command(reaper);
-	else if (msec_monotonic() >= reaper->wait_end_ms)
-		end_wait(reaper);
+	take_exits(reaper);
+	event.has_processes = descendants_exist(&reaper->descendants);
+	wake_ms = feed(reaper, &event);
+	if (descendants_pursue(&reaper->descendants, &roster))
+		wake_ms = 0;
+	say_roster(reaper, &roster);
+	return wake_ms;
 }
 
-/* The kernel has put the arguments one after the other. */
-static int take_name(char **argv)
-{
-	size_t size = 0;
+/* ---- the process ---- */
 
-	for (char **word = argv; *word == argv[0] + size; word++)
-		size += strlen(*word) + 1;
-	memset(argv[0], 0, size);
-	(void)snprintf(argv[0], size, "%s", REAPER_NAME); /* it may be cut */
-	return prctl(PR_SET_NAME, REAPER_NAME);
+/* Ctrl-Z suspends a wait or a watch, during which the reaper is in the caller's process group. */
+static void allow_suspension(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	for (int number = 1; number < NSIG; number++)
+		if (signal_suspends(number))
+			sigaddset(&set, number);
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
 }
 
 static int prepare(struct reaper *reaper)
@@ -331,12 +325,11 @@ static int prepare(struct reaper *reaper)
 
 	if (error)
 		return error;
-	if (take_name(options->argv) < 0 ||
+	reaper->command.failure_fd = reaper->task_fds[1];
+	if (proc_set_name(options->argv, REAPER_NAME) < 0 ||
 	    prctl(PR_SET_CHILD_SUBREAPER, options->verb != RUN_WATCH) < 0)
 		return -errno;
-	if (options->wait_ms != RUN_NEVER)
-		reaper->wait_end_ms =
-			msec_monotonic() + (options->wait_ms ? options->wait_ms : ONE_TRY_MS);
+	allow_suspension();
 	return task_start(options, reaper->task_fds[1]);
 }
 
@@ -344,22 +337,27 @@ void reaper_run(const struct run_options *options, int front_fd, int signal_fd)
 {
 	struct reaper reaper = {
 		.options = options,
+		.command.options = options,
+		.descendants = {.group = getpgrp(), .spares_daemons = options->verb == RUN_WATCH},
 		.front_fd = front_fd,
 		.signal_fd = signal_fd,
-		.lease = {.number = -1, .term_ms = RUN_NEVER, .kill_ms = RUN_NEVER},
-		.status = -1,
-		.wait_end_ms = RUN_NEVER,
-		.kill_ms = RUN_NEVER,
+		.task_fds = {-1, -1},
+		.lock_fd = -1,
 	};
-	int error = prepare(&reaper);
+	int error;
 
+	job_init(&reaper.job, options, msec_monotonic());
+	error = prepare(&reaper);
 	if (error)
 		fail(&reaper, error);
-	while (reaper.status < 0 || reaper.command || (is_stopping(&reaper) && descendants_exist()))
-		step(&reaper);
-	report_status(&reaper);
-	/* The exit releases the lock too, but does not wait until other machines see that. */
-	if (reaper.lease.number >= 0)
-		(void)flock(reaper.lease.number, LOCK_UN);
-	_exit(reaper.status);
+	for (;;) {
+		msec_t wake_ms = take_turn(&reaper);
+		struct pollfd fds[] = {
+			{reaper.signal_fd, POLLIN, 0},
+			{reaper.front_fd, POLLIN, 0},
+			{reaper.task_fds[0], POLLIN, 0},
+		};
+
+		message_poll(fds, 3, wake_ms);
+	}
 }

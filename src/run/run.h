@@ -9,18 +9,19 @@
 /*
  * zkrun runs a command under a lock, with a registration, or after changes. It uses only system
  * calls on a mount. It must stop the command in time even if the mount hangs or the user kills
- * zkrun, so it has three parts, which exchange messages (message.h):
+ * zkrun, so it has four parts, which exchange messages (message.h):
  *
  *	front ------- reaper ------- command ------- descendants
- *	                 |
- *	               task ------- mount
+ *	  |              |
+ *	witnesses      task ------- mount
  *
  *  - The front is the process that the user has started. It forwards signals, prints messages,
  *    and returns the exit status.
- *  - The reaper is its child. It starts and stops the command, and while that runs, it makes no
- *    call that can block.
+ *  - The witnesses are children that tell the front which signals went to the whole process group.
+ *  - The reaper is another child. It starts and stops the command, and while that runs, it makes
+ *    no call that can block. A pure state machine (job.h) makes all its decisions.
  *  - The task is a thread of the reaper, and makes the calls on the mount. Its descriptors, and so
- *    the lock or the registration, last as long as the reaper.
+ *    the lock, last as long as the reaper.
  */
 enum run_verb { RUN_LOCK, RUN_REGISTER, RUN_WATCH, RUN_WAIT };
 
@@ -37,8 +38,9 @@ enum {
 
 enum { RUN_HOLDERS_MAX = 256 };
 
-/* The reaper's name lacks "zkrun", so that pkill(1) and killall(1) hit only the front. */
-#define REAPER_NAME "zk-reaper"
+/* These names lack "zkrun", so that pkill(1) and killall(1) hit only the front. */
+#define REAPER_NAME  "zk-reaper"
+#define WITNESS_NAME "zk-witness"
 
 #define RUN_NEVER INT64_MAX
 
@@ -47,12 +49,22 @@ struct run_options {
 	char *path; /* absolute */
 	const char *value;
 	char **command;
-	char *workdir;  /* the working directory if that is on zkfs, or NULL */
-	char **argv;    /* the strings that ps(1) shows; no other field points into them */
-	msec_t wait_ms; /* 0: try once; RUN_NEVER: no limit */
+	char *workdir;   /* the working directory if that is on zkfs, or NULL */
+	char **argv;     /* the strings that ps(1) shows; no other field points into them */
+	msec_t wait_ms;  /* 0: try once; RUN_NEVER: no limit */
+	msec_t grace_ms; /* -1: the default */
 	int conflict_status;
+	bool is_verbose;
+	/* lock: */
 	int holder_count;
 	bool is_shared;
+	bool keeps_processes;
+	const char *once_key; /* or NULL */
+	/* watch: */
+	msec_t settle_ms;
+	msec_t retry_ms; /* 0: a failed run is not repeated */
+	bool skips_first_run;
+	/* wait: */
 	bool awaits_removal;
 };
 

@@ -4,8 +4,10 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/file.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "src/base/mem.h"
@@ -13,9 +15,9 @@
 #include "src/run/message.h"
 #include "src/run/proc.h"
 
-/* This signal interrupts a waiting flock(2). It is ignored by default, and nobody else sends it. */
+/* This signal interrupts a waiting flock(2). It is ignored by default. */
 enum { WITHDRAW_SIGNAL = SIGURG, WITHDRAW_STEP_MS = 10 };
-enum { UNDECIDED = INT_MIN };
+enum { UNDECIDED = INT_MIN, LISTED_HOLDERS_MAX = 16 };
 
 /* A thread waits for each slot. It closes the descriptor unless that has won. */
 struct slot {
@@ -33,12 +35,21 @@ struct race {
 	struct slot slots[RUN_HOLDERS_MAX];
 };
 
-/* O_CREAT refuses another user's file in a sticky directory, so the first try is without it. */
-static int open_slot(const struct target *target, int index)
+static char *name_of_slot(const struct target *target, int index)
 {
-	char *name =
-		index ? mem_printf("%s.%d", target->name, index + 1) : mem_strdup(target->name);
-	int flags = O_RDONLY | O_NOFOLLOW | O_CLOEXEC;
+	return index ? mem_printf("%s.%d", target->name, index + 1) : mem_strdup(target->name);
+}
+
+static int operation_of(const struct run_options *options)
+{
+	return options->is_shared ? LOCK_SH : LOCK_EX;
+}
+
+/* O_CREAT refuses another user's file in a sticky directory, so the first try is without it. */
+static int open_slot(const struct run_options *options, const struct target *target, int index)
+{
+	char *name = name_of_slot(target, index);
+	int flags = (options->once_key ? O_RDWR : O_RDONLY) | O_NOFOLLOW | O_CLOEXEC;
 	int fd = openat(target->dir_fd, name, flags);
 	struct stat stat;
 
@@ -156,7 +167,7 @@ static int await_winner(struct race *race, long mount_id, int mounts_fd)
 	return result;
 }
 
-static int await_any(const struct target *target, int count, int operation, int mounts_fd)
+int slots_await(const struct run_options *options, const struct target *target, int mounts_fd)
 {
 	int decided_fd = eventfd(0, EFD_CLOEXEC);
 	struct race *race;
@@ -164,12 +175,12 @@ static int await_any(const struct target *target, int count, int operation, int 
 	if (decided_fd < 0)
 		return -errno;
 	race = mem_zalloc(sizeof(*race));
-	race->operation = operation;
+	race->operation = operation_of(options);
 	race->result = UNDECIDED;
 	race->decided_fd = decided_fd;
 	sigaction(WITHDRAW_SIGNAL, &(struct sigaction){.sa_handler = on_withdraw_signal}, NULL);
-	for (int i = 0; i < count && race->result == UNDECIDED; i++) {
-		int fd = open_slot(target, i);
+	for (int i = 0; i < options->holder_count && race->result == UNDECIDED; i++) {
+		int fd = open_slot(options, target, i);
 
 		if (fd < 0)
 			decide(race, fd);
@@ -179,27 +190,44 @@ static int await_any(const struct target *target, int count, int operation, int 
 	return await_winner(race, target->mount_id, mounts_fd);
 }
 
-static int try_each(const struct target *target, int count, int operation)
+int slots_try(const struct run_options *options, const struct target *target)
 {
 	int result = -EBUSY;
 
-	for (int i = 0; i < count && result == -EBUSY; i++) {
-		int fd = open_slot(target, i);
+	for (int i = 0; i < options->holder_count && result == -EBUSY; i++) {
+		int fd = open_slot(options, target, i);
 
-		result = fd < 0 ? fd : lock_slot(fd, operation | LOCK_NB);
+		result = fd < 0 ? fd : lock_slot(fd, operation_of(options) | LOCK_NB);
 		if (result != fd)
 			close(fd);
 	}
 	return result;
 }
 
-int slots_lock(const struct run_options *options, const struct target *target, int mounts_fd)
+/* A line of the attribute has the type, the token and the znode before the holder's own text. */
+static const char *holder_of(char *line)
 {
-	int operation = options->is_shared ? LOCK_SH : LOCK_EX;
-	bool may_wait = options->wait_ms != 0;
-	int count = options->holder_count;
-	/* A race for free slots would briefly take them all. */
-	int fd = may_wait && count == 1 ? -EBUSY : try_each(target, count, operation);
+	for (int i = 0; i < 3; i++)
+		strsep(&line, " ");
+	return line && *line ? line : "an unnamed client";
+}
 
-	return fd == -EBUSY && may_wait ? await_any(target, count, operation, mounts_fd) : fd;
+void slots_list_holders(const struct run_options *options, const struct target *target,
+			slots_holder_fn visit, void *data)
+{
+	char *lines = mem_alloc(XATTR_SIZE_MAX + 1);
+	int count = 0;
+
+	for (int i = 0; i < options->holder_count && count < LISTED_HOLDERS_MAX; i++) {
+		char *name = name_of_slot(target, i);
+		char *path = mem_printf("%s/%s", proc_path_of(target->dir_fd).text, name);
+		ssize_t size = getxattr(path, "user.zk.holders", lines, XATTR_SIZE_MAX);
+
+		lines[size > 0 ? size : 0] = '\0';
+		for (char *rest = lines; rest && *rest && count < LISTED_HOLDERS_MAX; count++)
+			visit(holder_of(strsep(&rest, "\n")), data);
+		free(path);
+		free(name);
+	}
+	free(lines);
 }

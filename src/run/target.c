@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -36,6 +37,15 @@ static int sync_mount(const char *dir)
 	return error;
 }
 
+static uint64_t read_origin(const char *dir)
+{
+	char text[24] = "";
+
+	return getxattr(dir, "user.zk.mount_namespace", text, sizeof(text) - 1) < 0
+		       ? 0
+		       : strtoull(text, NULL, 10);
+}
+
 /* Make sure that the mount's answers are recent enough. Only a readable directory can be asked. */
 static int check_mount(const struct walk *walk)
 {
@@ -47,6 +57,7 @@ static int check_mount(const struct walk *walk)
 	if (size < 0)
 		return errno == EACCES ? 0 : -errno;
 	connection[size] = '\0';
+	walk->target->origin = read_origin(dir.text);
 	if (strcmp(connection, "none") == 0 ||
 	    (strcmp(connection, "stale") == 0 && walk->age != TARGET_STALE))
 		return -ETIMEDOUT;
@@ -68,6 +79,7 @@ static int enter(struct walk *walk, int fd)
 		target->mount_id = mount_id;
 		target->is_on_zkfs = proc_is_zkfs(mount_id);
 		target->connection[0] = '\0';
+		target->origin = 0;
 	}
 	if (fstat(fd, &target->stat) < 0)
 		return errno == ENOENT ? -ESTALE : -errno;

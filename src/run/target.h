@@ -19,8 +19,9 @@ struct target {
 	int dir_fd;       /* an O_PATH descriptor of its directory; -1: that is missing too */
 	char name[NAME_MAX + 1];
 	uint64_t link_times; /* changes whenever a symbolic link on the way does */
-	long mount_id;
 	/* These are valid after an error too: */
+	long mount_id;
+	uint64_t origin; /* the mount namespace of the zkfs process; 0: unknown */
 	bool is_on_zkfs;
 	char connection[TARGET_CONNECTION_SIZE]; /* user.zk.connection, or empty */
 };

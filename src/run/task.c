@@ -1,11 +1,24 @@
 #include "src/run/task.h"
 
 #include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "src/base/mount_table.h"
 #include "src/base/thread.h"
+#include "src/run/proc.h"
 
-enum { RETRY_MIN_MS = 10, RETRY_MAX_MS = 250, QUIET_MS = 1000 };
+enum {
+	RETRY_MIN_MS = 10,
+	RETRY_MAX_MS = 250,
+	QUIET_MS = 1000,
+	/* A service manager has restarted a zkfs in the same container by then. */
+	UNKNOWN_ORIGIN_MS = 10000,
+};
+
+/* The inode number of the host's mount namespace is fixed, or one of the first two dynamic ones. */
+#define FIRST_NAMESPACE_MAX 0xf0000001
 
 int task_find(struct task *task, enum target_age age)
 {
@@ -16,6 +29,10 @@ int task_find(struct task *task, enum target_age age)
 	target_release(&task->target);
 	error = target_find(task->options->path, age, changes, &task->target);
 	task->has_seen_zkfs |= task->target.is_on_zkfs;
+	if (task->target.origin) {
+		task->last_mount.mount_id = task->target.mount_id;
+		task->last_mount.origin = task->target.origin;
+	}
 	return error;
 }
 
@@ -24,6 +41,51 @@ void task_start_command(struct task *task)
 	target_release(&task->target);
 	task->has_started = true;
 	message_send_number(task->reaper_fd, MESSAGE_START, (int)task->target.mount_id);
+}
+
+void task_stop_command(const struct task *task, int status, const char *why, msec_t end_ms)
+{
+	struct message message = {.kind = MESSAGE_STOP, .number = status, .end_ms = end_ms};
+
+	(void)snprintf(message.text, sizeof(message.text), "%s", why); /* it fits */
+	message_send(task->reaper_fd, &message);
+}
+
+int task_await_message(const struct task *task)
+{
+	struct message message;
+
+	while (message_receive(task->reaper_fd, &message) < 0)
+		message_poll(&(struct pollfd){task->reaper_fd, POLLIN, 0}, 1, RUN_NEVER);
+	return message.number;
+}
+
+__attribute__((format(printf, 2, 0))) static void send_note(const struct task *task,
+							    const char *format, va_list arguments)
+{
+	struct message note;
+
+	(void)vsnprintf(note.text, sizeof(note.text), format, arguments); /* it may be cut */
+	message_send_text(task->reaper_fd, MESSAGE_NOTE, "%s: %s", task->options->path, note.text);
+}
+
+void task_note(const struct task *task, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	send_note(task, format, arguments);
+	va_end(arguments);
+}
+
+void task_report(const struct task *task, const char *format, ...)
+{
+	va_list arguments;
+
+	va_start(arguments, format);
+	if (task->options->is_verbose)
+		send_note(task, format, arguments);
+	va_end(arguments);
 }
 
 int task_exit(const struct task *task, int status)
@@ -79,10 +141,23 @@ static bool is_final(const struct task *task, int error)
 	       strcmp(task->failure.connection, task->target.connection) == 0;
 }
 
-static void note(const struct task *task, const char *text, const char *suffix)
+/*
+ * A dead mount is replaced by the next zkfs in the same mount namespace, or by propagation from
+ * another one. A copy that received mounts becomes private once its source is unmounted.
+ */
+static bool is_dead_for_good(const struct task *task, int error)
 {
-	message_send_text(task->reaper_fd, MESSAGE_NOTE, "%s: %s%s", task->options->path, text,
-			  suffix);
+	long mount_id = task->target.mount_id;
+	uint64_t origin = task->last_mount.mount_id == mount_id ? task->last_mount.origin : 0;
+	uint64_t namespace = mount_table_namespace();
+
+	if (error != -ENOTCONN || task->failure.error != error || !task->target.is_on_zkfs)
+		return false;
+	if (origin ? origin == namespace : namespace <= FIRST_NAMESPACE_MAX)
+		return false;
+	return msec_monotonic() - task->failure.same_since_ms >=
+		       (origin ? QUIET_MS : UNKNOWN_ORIGIN_MS) &&
+	       proc_is_private(mount_id);
 }
 
 static void await_retry(struct task *task, int error)
@@ -92,11 +167,13 @@ static void await_retry(struct task *task, int error)
 
 	if (!task->failure.error)
 		task->failure.since_ms = now_ms;
+	if (task->failure.error != error)
+		task->failure.same_since_ms = now_ms;
 	task->failure.error = error;
 	memcpy(task->failure.connection, task->target.connection, TARGET_CONNECTION_SIZE);
 	failed_ms = now_ms - task->failure.since_ms;
 	if (failed_ms >= QUIET_MS && !task->failure.is_reported) {
-		note(task, explain(error), "; waiting");
+		task_note(task, "%s; waiting", explain(error));
 		task->failure.is_reported = true;
 	}
 	changes_await_mounts(&task->changes,
@@ -106,10 +183,10 @@ static void await_retry(struct task *task, int error)
 static void await_change(struct task *task)
 {
 	if (task->failure.is_reported)
-		note(task, "available again", "");
+		task_note(task, "available again");
 	task->failure.error = 0;
 	task->failure.is_reported = false;
-	changes_await(&task->changes);
+	changes_await(&task->changes, task->next_round_ms);
 }
 
 /* ---- the thread ---- */
@@ -131,13 +208,19 @@ static void *run(void *data)
 		result = rounds[task->options->verb](task);
 		target_release(&task->target);
 		if (had_inotify && task->changes.lacks_watches)
-			note(task, "a limit in /proc/sys/fs/inotify is reached",
-			     "; polling instead");
+			task_note(task,
+				  "a limit in /proc/sys/fs/inotify is reached; polling instead");
 		if (result == TASK_AWAITS_CHANGE) {
 			await_change(task);
 		} else if (result < 0 && is_final(task, result)) {
-			note(task, explain(result), "");
+			task_note(task, "%s", explain(result));
 			result = task_exit(task, RUN_EXIT_PATH);
+		} else if (is_dead_for_good(task, result)) {
+			task_stop_command(task, RUN_EXIT_PATH,
+					  "the mount has stopped, and no new one reaches this "
+					  "mount namespace",
+					  RUN_NEVER);
+			result = TASK_DONE;
 		} else if (result < 0) {
 			await_retry(task, result);
 		}
@@ -147,9 +230,10 @@ static void *run(void *data)
 
 int task_start(const struct run_options *options, int reaper_fd)
 {
-	static struct task task = {.target = {.fd = -1, .dir_fd = -1}, .entry.fd = -1};
+	static struct task task = {
+		.target = {.fd = -1, .dir_fd = -1}, .next_round_ms = RUN_NEVER, .entry.fd = -1};
 	pthread_t thread; /* it ends with the process */
-	int error = changes_init(&task.changes);
+	int error = changes_init(&task.changes, reaper_fd);
 
 	task.options = options;
 	task.reaper_fd = reaper_fd;

@@ -2,6 +2,7 @@
 #define RUN_TASK_H
 
 #include "src/run/message.h"
+#include "src/run/pace.h"
 #include "src/run/target.h"
 
 /*
@@ -14,11 +15,17 @@ struct task {
 	struct changes changes;
 	struct target target; /* released after each round */
 	bool has_seen_zkfs;
-	bool has_started; /* the command. No error ends the task from then on */
+	bool has_started;     /* the command. No error ends the task from then on */
+	msec_t next_round_ms; /* the latest time for it after TASK_AWAITS_CHANGE */
+	struct {
+		long mount_id;
+		uint64_t origin;
+	} last_mount; /* that has told its origin */
 	struct {
 		int error; /* of the last round, or 0 */
 		char connection[TARGET_CONNECTION_SIZE];
 		msec_t since_ms;
+		msec_t same_since_ms; /* since when the error has been this one */
 		bool is_reported;
 	} failure;
 	struct {
@@ -32,6 +39,8 @@ struct task {
 		bool is_valid; /* false: the command may have missed this state */
 		bool was_stale;
 	} last_run;
+	struct pace pace;
+	bool has_reported_wait;
 };
 
 /* A round returns one of these, or a negative errno. */
@@ -50,6 +59,15 @@ int task_start(const struct run_options *options, int reaper_fd);
 /* Set task->target. Returns the result of target_find. */
 int task_find(struct task *task, enum target_age age);
 void task_start_command(struct task *task);
+/* Let the reaper stop the command without hurry, and exit. See JOB_MUST_STOP for end_ms. */
+void task_stop_command(const struct task *task, int status, const char *why, msec_t end_ms);
+/* Wait for the reaper's next message, and return its number. */
+int task_await_message(const struct task *task);
+/* Print a line that begins with the path. task_report does that only with -v. */
+void task_note(const struct task *task, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void task_report(const struct task *task, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 /* Returns TASK_DONE. */
 int task_exit(const struct task *task, int status);
 /* The result of a round whose condition does not hold yet. With -n, that ends zkrun. */

@@ -1,88 +1,169 @@
 /*
  * zkrun lock. The task keeps asking the mount how long the lock is certainly held, and passes each
- * answer on to the reaper as two deadlines. If the answers stop, the last deadlines apply.
+ * answer on to the reaper. If the answers stop, the deadlines of the last one apply.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "src/base/lock_ioctl.h"
+#include "src/run/once.h"
 #include "src/run/proc.h"
 #include "src/run/slots.h"
 #include "src/run/task.h"
 
-/* Each share is a divisor of the session timeout. */
 enum {
-	START_SHARE = 3, /* the command starts only if this much of the lease remains */
-	TERM_SHARE = 5,  /* it gets SIGTERM when this much remains */
-	KILL_SHARE = 20, /* and SIGKILL then */
-	POLL_SHARE = 50,
+	POLL_SHARE = 50, /* of the session timeout */
 	POLL_MAX_MS = 200,
+	/* A stopping mount waits this much longer than --grace, for SIGKILL and the release. */
+	STOP_MARGIN_MS = 2000,
 };
 
-static int ask_for_lease(int fd, struct zkfs_lease *ret_lease, msec_t *ret_end_ms)
+struct holder {
+	int fd;
+	struct lease_answer answer; /* the last one */
+	int64_t token;
+	msec_t stop_end_ms; /* until when a stopping mount waits, or RUN_NEVER */
+	bool has_announced_stop;
+};
+
+/* ---- holding the lock ---- */
+
+static int ask_for_lease(const struct task *task, struct holder *holder)
 {
+	msec_t grace_ms = task->options->grace_ms;
+	struct zkfs_hold hold = {.wait_ms = grace_ms < 0 ? 0 : grace_ms + STOP_MARGIN_MS,
+				 .stop_ms = -1};
 	msec_t asked_ms = msec_monotonic();
 
-	if (ioctl(fd, ZKFS_IOC_LEASE, ret_lease) < 0)
+	/* A mount of 1.2.0 knows only the second request. */
+	if (ioctl(holder->fd, ZKFS_IOC_HOLD, &hold) < 0 &&
+	    (errno != ENOTTY || ioctl(holder->fd, ZKFS_IOC_LEASE, &hold.lease) < 0))
 		return -errno;
-	*ret_end_ms = asked_ms + ret_lease->remaining_ms;
+	holder->answer = (struct lease_answer){asked_ms, msec_monotonic(), hold.lease.remaining_ms,
+					       hold.lease.timeout_ms};
+	holder->token = hold.lease.token;
+	holder->stop_end_ms = hold.stop_ms < 0 ? RUN_NEVER : asked_ms + hold.stop_ms;
 	return 0;
 }
 
-static void send_lease(const struct task *task, int fd, const struct zkfs_lease *lease,
-		       msec_t end_ms)
+static void send_lease(const struct task *task, const struct holder *holder)
 {
-	const struct message message = {
-		.kind = MESSAGE_LEASE,
-		.number = fd,
-		.token = lease->token,
-		.term_ms = end_ms - lease->timeout_ms / TERM_SHARE,
-		.kill_ms = end_ms - lease->timeout_ms / KILL_SHARE,
-	};
+	const struct message message = {.kind = MESSAGE_LEASE,
+					.number = holder->fd,
+					.token = holder->token,
+					.lease = holder->answer};
 
 	message_send(task->reaper_fd, &message);
 }
 
-/* Start the command once the lease is long enough, and renew that until an error occurs. */
-static int hold(struct task *task, int fd)
+static msec_t poll_ms(const struct holder *holder)
 {
-	struct zkfs_lease lease = {0};
+	return msec_min(holder->answer.timeout_ms / POLL_SHARE, POLL_MAX_MS);
+}
+
+/* Returns true if the lock's mount has been detached meanwhile. */
+static bool pause_for(struct task *task, const struct holder *holder, msec_t pause_ms)
+{
+	return changes_await_mounts(&task->changes, msec_monotonic() + pause_ms) &&
+	       proc_is_unmounted(proc_mount_of(holder->fd));
+}
+
+/* Returns 0 once the lease is long enough for the command to start, or a negative errno. */
+static int await_lease(struct task *task, struct holder *holder)
+{
 	msec_t begun_ms = msec_monotonic();
-	msec_t end_ms = 0;
-	int error;
 
-	while (!(error = ask_for_lease(fd, &lease, &end_ms))) {
-		msec_t now_ms = msec_monotonic();
-		msec_t pause_ms = msec_min(lease.timeout_ms / POLL_SHARE, POLL_MAX_MS);
+	for (;;) {
+		int error = ask_for_lease(task, holder);
 
-		if (task->has_started) {
-			send_lease(task, fd, &lease, end_ms);
-		} else if (end_ms - now_ms > lease.timeout_ms / START_SHARE) {
-			send_lease(task, fd, &lease, end_ms);
-			task_start_command(task);
-		} else {
-			pause_ms = msec_min(pause_ms, 1 + (now_ms - begun_ms) / 4);
-		}
-		if (changes_await_mounts(&task->changes, now_ms + pause_ms) &&
-		    proc_is_unmounted(proc_mount_of(fd)))
+		if (error || holder->stop_end_ms != RUN_NEVER)
+			return error ? error : -ESHUTDOWN;
+		if (lease_allows_start(&holder->answer))
+			return 0;
+		if (pause_for(task, holder,
+			      msec_min(poll_ms(holder), 1 + (msec_monotonic() - begun_ms) / 4)))
 			return -ENOTCONN;
 	}
-	return error;
+}
+
+static void announce_stop(const struct task *task, msec_t end_ms)
+{
+	task_stop_command(task, RUN_EXIT_LOST, "the mount is stopping", end_ms);
+}
+
+/* Returns 0 when the reaper wants the key stored, or a negative errno. */
+static int renew_lease(struct task *task, struct holder *holder)
+{
+	struct message store;
+
+	for (;;) {
+		int error;
+
+		/* A detached mount serves its open files, so the lock is still safe. */
+		if (pause_for(task, holder, poll_ms(holder)))
+			announce_stop(task, RUN_NEVER);
+		if (message_receive(task->reaper_fd, &store) == 0)
+			return 0;
+		error = ask_for_lease(task, holder);
+		if (error)
+			return error;
+		send_lease(task, holder);
+		if (holder->stop_end_ms != RUN_NEVER && !holder->has_announced_stop)
+			announce_stop(task, holder->stop_end_ms);
+		holder->has_announced_stop = holder->stop_end_ms != RUN_NEVER;
+	}
 }
 
 static const char *explain_loss(int error)
 {
-	if (error == -ESHUTDOWN)
-		return "the mount is stopping";
-	if (error == -ENOTCONN || error == -ECONNABORTED)
+	if (error == -ENOTCONN || error == -ECONNABORTED || error == -ESHUTDOWN)
 		return "the mount has ended";
 	return "the lock is lost";
 }
 
+static void store_key(const struct task *task, int fd)
+{
+	int error = once_store(fd, task->options->once_key);
+
+	if (error)
+		task_note(task, "the command has succeeded, but the key may not be stored: %s",
+			  strerror(-error));
+	else
+		task_report(task, "stored the key");
+	message_send_number(task->reaper_fd, MESSAGE_STORED, error ? RUN_EXIT_NO_ANSWER : 0);
+}
+
+static void hold(struct task *task, struct holder *holder)
+{
+	int error = renew_lease(task, holder);
+
+	/* A mount of 1.2.0 renews nothing while it stops, but waits for half of its timeout. */
+	if (error == -ESHUTDOWN && !holder->has_announced_stop) {
+		announce_stop(task, holder->answer.asked_ms + holder->answer.timeout_ms / 2);
+		(void)task_await_message(task); /* it can only be MESSAGE_STORE */
+		error = 0;
+	}
+	if (error)
+		message_send_text(task->reaper_fd, MESSAGE_LOST, "%s", explain_loss(error));
+	else
+		store_key(task, holder->fd);
+}
+
+/* ---- taking it ---- */
+
+static void report_holder(const char *holder, void *data)
+{
+	task_report(data, "held by %s", holder);
+}
+
 static int take(struct task *task)
 {
+	const struct run_options *options = task->options;
+	bool may_wait = options->wait_ms != 0;
 	int error = task_find(task, TARGET_CACHED);
+	int fd = -EBUSY;
 
 	/* Another machine may have just created the directory. */
 	if (!error && task->target.dir_fd < 0)
@@ -91,7 +172,15 @@ static int take(struct task *task)
 		return error;
 	if (task->target.dir_fd < 0)
 		return -ENOENT;
-	return slots_lock(task->options, &task->target, task->changes.mounts_fd);
+	/* A wait for several free slots would briefly take them all. */
+	if (!may_wait || options->holder_count > 1 || options->is_verbose)
+		fd = slots_try(options, &task->target);
+	if (fd == -EBUSY && options->is_verbose)
+		slots_list_holders(options, &task->target, report_holder, task);
+	if (fd != -EBUSY || !may_wait)
+		return fd;
+	task_report(task, "waiting for the lock");
+	return slots_await(options, &task->target, task->changes.mounts_fd);
 }
 
 /* The command must find the locked file at the path, and all that the last holder has done. */
@@ -111,18 +200,28 @@ static int check_path(struct task *task)
 
 int task_lock(struct task *task)
 {
-	int fd = take(task);
+	struct holder holder = {.fd = take(task)};
+	bool is_done = false;
 	int error;
 
-	if (fd < 0)
-		return fd == -EBUSY ? task_conflict(task) : fd;
+	if (holder.fd < 0)
+		return holder.fd == -EBUSY ? task_conflict(task) : holder.fd;
 	error = check_path(task);
-	if (!error)
-		error = hold(task, fd);
-	if (!task->has_started) {
-		close(fd);
+	if (!error && task->options->once_key)
+		error = once_check(holder.fd, task->options->once_key, &is_done);
+	if (!error && !is_done)
+		error = await_lease(task, &holder);
+	if (error || is_done)
+		close(holder.fd);
+	if (error)
 		return error;
+	if (is_done) {
+		task_report(task, "the key is stored already; skipping the command");
+		return task_exit(task, 0);
 	}
-	message_send_text(task->reaper_fd, MESSAGE_LOST, "%s", explain_loss(error));
+	task_report(task, "got the lock, with token %" PRId64, holder.token);
+	send_lease(task, &holder);
+	task_start_command(task);
+	hold(task, &holder);
 	return TASK_DONE;
 }

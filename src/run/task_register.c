@@ -65,8 +65,14 @@ static int await_rival(struct task *task)
 
 int task_register(struct task *task)
 {
+	struct message ended;
 	int error;
 
+	/* The reaper may still wait for the processes that the command has left. */
+	if (message_receive(task->reaper_fd, &ended) == 0) {
+		close_entry(task);
+		return TASK_DONE;
+	}
 	/* The descriptor would keep a lazily unmounted zkfs alive. */
 	if (task->entry.fd >= 0 && proc_is_unmounted(proc_mount_of(task->entry.fd)))
 		close_entry(task);
@@ -83,6 +89,7 @@ int task_register(struct task *task)
 	if (error)
 		return error;
 	task->entry.has_reported_rival = false;
+	task_report(task, "registered");
 	if (!task->has_started)
 		task_start_command(task);
 	return TASK_AWAITS_CHANGE;

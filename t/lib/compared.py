@@ -437,8 +437,9 @@ TABLE = {
             "status 0, SIGTERM, saved", flock=SIGNALS, options="--grace 0.1"),
         Row("an exit status", runs(bash("exit 7")), "status 7"),
         Row("a command that is killed", runs(bash("kill -s KILL $$")), "status 137"),
+        # The last command keeps the standard output open until gzip has ended.
         Row("tee into a slow gzip",
-            leaves("seq 1000 | tee >(sleep 0.5; gzip >f) >/dev/null", "zcat <f | wc -l"),
+            leaves("seq 1000 | tee >(sleep 0.5; gzip >f; :) >/dev/null", "zcat <f | wc -l"),
             "status 0, 1000", options="--grace 60"),
         Row("a slow logger",
             leaves("exec > >(while read n; do sleep 0.1; echo $n; done >log); seq 5; exit 7",

@@ -34,7 +34,7 @@ runs () {
 }
 
 reaper_of () {
-	grep -ls "^PPid:	$(cat "$1/pid")\$" /proc/[0-9]*/status | cut -d / -f 3
+	pgrep -x -P "$(cat "$1/pid")" zk-reaper
 }
 
 # contenders COUNT ZNODE: so many hold that lock, or wait for it.

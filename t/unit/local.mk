@@ -14,6 +14,7 @@ endif
 include %D%/history/local.mk
 include %D%/net/local.mk
 include %D%/peers/local.mk
+include %D%/run/local.mk
 include %D%/server/local.mk
 include %D%/store/local.mk
 include %D%/tree/local.mk

@@ -1,0 +1,173 @@
+#include "src/run/witness.h"
+
+#include <errno.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "src/run/message.h"
+#include "src/run/proc.h"
+
+enum { ANSWER_MS = 1000 };
+
+/* The witness sends an answer to each question, and in between at most one call for a question. */
+struct testimony {
+	bool is_answer;
+	sigset_t signals;
+};
+
+/* ---- the child ---- */
+
+/* systemd signals either the main process or the whole unit. hidepid can hide its name. */
+static bool signals_every_process(pid_t sender)
+{
+	struct proc_process process;
+
+	if (!proc_read_process(sender, &process))
+		return sender == 1;
+	return strcmp(process.name, "systemd") == 0 || strcmp(process.name, REAPER_NAME) == 0;
+}
+
+static bool matters(pid_t sender, int place)
+{
+	/* The parent only continues the witness. */
+	return sender != getppid() && (place == WITNESS_INSIDE || !signals_every_process(sender));
+}
+
+static void answer(int fd, int signal_fd, int place)
+{
+	struct testimony testimony = {.is_answer = true};
+	struct signalfd_siginfo info;
+
+	sigemptyset(&testimony.signals);
+	while (read(signal_fd, &info, sizeof(info)) > 0)
+		if (matters((pid_t)info.ssi_pid, place))
+			sigaddset(&testimony.signals, (int)info.ssi_signo);
+	(void)send(fd, &testimony, sizeof(testimony), MSG_NOSIGNAL); /* the parent may be gone */
+}
+
+static _Noreturn void observe(int fd, int signal_fd, int place)
+{
+	static const struct testimony call;
+	struct pollfd fds[] = {{fd, POLLIN, 0}, {signal_fd, POLLIN, 0}};
+	char question;
+
+	for (;;) {
+		if (!message_poll(fds, 2, RUN_NEVER))
+			continue;
+		if (!fds[0].revents) {
+			(void)send(fd, &call, sizeof(call), MSG_NOSIGNAL); /* as above */
+			fds[1].fd = -1;
+			continue;
+		}
+		if (recv(fd, &question, 1, 0) <= 0)
+			_exit(0);
+		answer(fd, signal_fd, place);
+		fds[1].fd = signal_fd;
+	}
+}
+
+/* ---- the parent ---- */
+
+static int start(struct witness witnesses[WITNESS_COUNT], int place, int signal_fd, char **argv)
+{
+	int fds[2];
+	int error = message_open(fds);
+
+	if (error)
+		return error;
+	witnesses[place] = (struct witness){.pid = fork(), .fd = fds[0]};
+	if (witnesses[place].pid == 0) {
+		for (int i = 0; i <= place; i++)
+			close(witnesses[i].fd);
+		if (place == WITNESS_OUTSIDE)
+			(void)setsid();                  /* a new child leads no group */
+		(void)proc_set_name(argv, WITNESS_NAME); /* it works under any name */
+		observe(fds[1], signal_fd, place);
+	}
+	error = witnesses[place].pid < 0 ? -errno : 0;
+	close(fds[1]);
+	return error;
+}
+
+/* SIGSTOP may have gone to the group, and SIGCONT only to the parent. */
+static void continue_if_stopped(const struct witness *witness)
+{
+	siginfo_t info = {0};
+
+	if (waitid(P_PID, (id_t)witness->pid, &info, WSTOPPED | WNOHANG) == 0 && info.si_pid != 0)
+		(void)kill(witness->pid, SIGCONT); /* it is a child */
+}
+
+static void stop(struct witness *witness)
+{
+	if (witness->fd < 0)
+		return;
+	close(witness->fd);
+	witness->fd = -1;
+	continue_if_stopped(witness);
+	(void)waitpid(witness->pid, NULL, 0); /* the caller may have reaped it */
+}
+
+/* Returns whether there was an answer. */
+static bool take_testimonies(struct witness *witness, sigset_t *signals)
+{
+	struct testimony testimony;
+	bool has_answer = false;
+	ssize_t size;
+
+	while ((size = recv(witness->fd, &testimony, sizeof(testimony), 0)) > 0) {
+		has_answer |= testimony.is_answer;
+		sigorset(signals, signals, &testimony.signals);
+	}
+	if (size == 0 || errno != EAGAIN)
+		stop(witness);
+	return has_answer;
+}
+
+static void ask(struct witness *witness, sigset_t *ret_signals)
+{
+	msec_t end_ms = msec_monotonic() + ANSWER_MS;
+
+	sigemptyset(ret_signals);
+	if (witness->fd >= 0)
+		(void)take_testimonies(witness, ret_signals); /* an answer would be a late one */
+	if (witness->fd < 0)
+		return;
+	continue_if_stopped(witness);
+	(void)send(witness->fd, "?", 1, MSG_NOSIGNAL); /* the next recv reports a failure */
+	while (!take_testimonies(witness, ret_signals) && witness->fd >= 0 &&
+	       msec_monotonic() < end_ms)
+		message_poll(&(struct pollfd){witness->fd, POLLIN, 0}, 1, end_ms);
+}
+
+/*
+ * The outside has the lower ID, and is asked last. A sender that goes through the processes in
+ * either order has therefore reached it, if it has reached both the front and the inside.
+ */
+int witnesses_start(struct witness witnesses[WITNESS_COUNT], int signal_fd, char **argv)
+{
+	int error = start(witnesses, WITNESS_OUTSIDE, signal_fd, argv);
+
+	return error ? error : start(witnesses, WITNESS_INSIDE, signal_fd, argv);
+}
+
+void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_signals)
+{
+	sigset_t outside;
+
+	ask(&witnesses[WITNESS_INSIDE], ret_signals);
+	ask(&witnesses[WITNESS_OUTSIDE], &outside);
+	for (int number = 1; number < NSIG; number++)
+		if (sigismember(&outside, number) == 1)
+			sigdelset(ret_signals, number);
+}
+
+void witnesses_stop(struct witness witnesses[WITNESS_COUNT])
+{
+	for (int place = 0; place < WITNESS_COUNT; place++)
+		stop(&witnesses[place]);
+}

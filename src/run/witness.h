@@ -1,0 +1,33 @@
+#ifndef RUN_WITNESS_H
+#define RUN_WITNESS_H
+
+#include <signal.h>
+#include <sys/types.h>
+
+/*
+ * A process cannot tell whether a signal was sent to it or to its group, so the front asks two
+ * children that only collect signals. One is in the group, and the other is not:
+ *
+ *	inside  outside  the sender has signalled
+ *	no      no       the front
+ *	yes     no       the group, or it is known to signal every process: the command has it too
+ *	yes     yes      each process of this executable, as with pidof(8): the command has not
+ */
+enum { WITNESS_OUTSIDE, WITNESS_INSIDE, WITNESS_COUNT };
+
+struct witness {
+	pid_t pid;
+	int fd; /* readable when the witness has seen a signal; -1: it is gone */
+};
+
+/*
+ * signal_fd is a signalfd(2) for all signals, which are blocked. argv has the strings that ps(1)
+ * shows. Returns 0 or a negative errno.
+ */
+int witnesses_start(struct witness witnesses[WITNESS_COUNT], int signal_fd, char **argv);
+/* Get the group's signals since the last call. Each witness has a second to answer. */
+void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_signals);
+/* End the processes, and reap them. */
+void witnesses_stop(struct witness witnesses[WITNESS_COUNT]);
+
+#endif

@@ -1,0 +1,113 @@
+#!/bin/sh
+test_description='zkrun: --once, --settle, --retry, --no-initial, -v and -c'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO
+. "$srcdir/t/lib/zkrun.sh"
+
+# show FILE: logs the value, and fails if that is "bad".
+script show <<\END
+value=$(cat "$1")
+echo "$value" >>"$ME/runs"
+test "$value" != bad
+END
+
+# ran WORD...: the runs of "a" have seen these values.
+ran () {
+	wait_for 20 "test \"\$(xargs <a/runs)\" = '$*'"
+}
+
+test_expect_success '--once runs the command for each new key, on any mount' - <<\EOT
+	start_server && start_proxy proxy && mount_zkfs m1 posix && mount_zkfs m2 &&
+	test_equal ran "$(zkrun lock --once 'a long key' m1/f echo ran)" &&
+	zkrun lock --once 'a long key' m2/f false &&
+	test_status 7 zkrun lock --once a m2/f sh -c 'exit 7' &&
+	test_status 1 zkrun lock --once 'a long key too' m2/f false &&
+	version=$(zk stat /f version) && zkrun lock --once b m2/f true &&
+	test_equal $((version + 1)) "$(zk stat /f version)" && echo b | test_cmp - m2/f &&
+	zkrun lock --once b m1/f false
+EOT
+
+test_expect_success 'it ignores white space at the end, and none at the start' - <<\EOT
+	zk set /f key && zkrun lock --once 'key ' m1/f false &&
+	printf 'key \r\n\n' >m2/f && zkrun lock --once key m1/f false &&
+	zk set /f ' key' && test_status 1 zkrun lock --once key m1/f false &&
+	printf 'key%5000sx' '' >m2/f && test_status 1 zkrun lock --once key m1/f false
+EOT
+
+test_expect_success 'a waiter sees the key that the holder has stored' - <<\EOT
+	exec 8>gate && flock 8 && spawn a lock --once today m1/f flock gate true && contenders 1 /f &&
+	spawn b lock --once today m2/f false && contenders 2 /f &&
+	flock -u 8 && ends a 0 && ends b 0
+EOT
+
+test_expect_success 'it stores no key after a stop signal, or without the lock' - <<\EOT
+	spawn a lock --once new m1/f sh -c 'trap "exit 0" TERM; idle & wait' && runs a &&
+	kill -s TERM -- "-$(cat a/pid)" && ends a 0 && test_grep 'key is not stored' a/log &&
+	! zkrun lock --once new m1/f sh -c \
+		'zkcli -server $0 delete "/f/$(zkcli -q -server $0 ls /f | tr -d "[]")"' "$server_addr" &&
+	test_equal today "$(zk get /f)"
+EOT
+
+test_expect_success 'it fails if the server refuses the key' - <<\EOT
+	test_status 74 zkrun lock --once new m1/readable \
+		zkcli -server "$server_addr" setAcl /readable world:anyone:cdra 2>err &&
+	test_grep 'key may not be stored: Permission denied' err
+EOT
+
+test_expect_success 'mistakes are refused with one line' - <<\EOT
+	refused 64 'excludes -s and --holders' zkrun lock --once key -s m1/f true &&
+	refused 64 'excludes -s and --holders' zkrun lock --holders 2 --once key m1/f true &&
+	refused 64 'not empty' zkrun lock --once ' ' m1/f true &&
+	refused 64 'grace needs a number' zkrun lock --grace -1 m1/f true &&
+	refused 64 'retry needs a positive number' zkrun watch --retry 0 m1/f true &&
+	refused 64 'no option --keep' zkrun register --keep m1/r value true &&
+	refused 64 'no option --settle' zkrun lock --settle 1 m1/f true &&
+	refused 64 'exactly one argument' zkrun lock m1/f -c true extra
+EOT
+
+test_expect_success '-c runs a line with the shell, and the abbreviations of 1.2.0 work' - <<\EOT
+	test_equal /bin/sh "$(env -u SHELL zkrun lock m1/f -c 'echo $0')" &&
+	test_equal '-c line' "$(SHELL=/bin/echo zkrun lock m1/f --command line)" &&
+	zkrun lock --n --no --s m1/f true && zkrun wait --g m1/absent
+EOT
+
+test_expect_success '-v reports the holder, the wait, the grant and the release' - <<\EOT
+	spawn a lock -v m1/f idle && runs a && holder="$(uname -n) pid $(reaper_of a)" &&
+	spawn b lock -v m2/f printenv ZKFS_LOCK_TOKEN && contenders 2 /f &&
+	tell a TERM && ends a 143 && ends b 0 && ! grep waiting a/log &&
+	cat >expected <<-END &&
+	held by $holder
+	waiting for the lock
+	got the lock, with token $(grep -x '[0-9]*' b/log)
+	released the lock
+	END
+	sed -n 's/^zkrun: [^ ]* //p' b/log | test_cmp expected -
+EOT
+
+test_expect_success '--no-initial skips the first run' - <<\EOT
+	echo 1 >m1/w && spawn a watch -v --no-initial m1/w show m1/w &&
+	wait_for 10 'grep "waiting for a change" a/log' && echo 2 >m2/w && ran 2
+EOT
+
+test_expect_success '--retry repeats a failed run until one succeeds' - <<\EOT
+	echo bad >m1/w && spawn a watch --retry 0.1 m1/w show m1/w &&
+	wait_for 20 'test "$(grep -c bad a/runs)" -ge 3' &&
+	echo good >m2/w && wait_for 10 'grep good a/runs' &&
+	test_status 1 zkrun wait -w 0.5 m1/absent && test_equal 1 "$(grep -c good a/runs)"
+EOT
+
+test_expect_success '--settle merges a burst of changes, and does not delay the first run' - <<\EOT
+	echo 0 >m1/w && spawn slow watch --settle 1000 m1/w show m1/w && wait_for 10 'test -s slow/runs' &&
+	spawn a watch --settle 1.5 m1/w show m1/w && ran 0 &&
+	for i in 1 2 3 4 5; do echo $i >m2/w && ! zkrun wait -w 0.05 m1/absent || return 1; done &&
+	ran 0 5 && test_equal 0 "$(cat slow/runs)"
+EOT
+
+test_expect_success 'endless changes do not prevent a run' - <<\EOT
+	spawn a watch --settle 0.2 m1/w show m1/w && ran 5 &&
+	{ while :; do date +%N >m2/w; done & } && test_when_finished "kill $!" &&
+	wait_for 20 'test "$(wc -l <a/runs)" -ge 2'
+EOT
+
+test_done
