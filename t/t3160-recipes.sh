@@ -3,99 +3,11 @@ test_description='zkfs-recipes(7): its scripts and its kazoo programs do togethe
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,RSYNC,XATTR
-
-mount=m1
-address=''
-lock=leader
-
-# block NAME: that program out of the page, for $mount, $address and the election $lock.
-block () {
-	recipe "$1" |
-	sed "s|/zk\\>|$TEST_WORK/$mount|g; s|/srv/|$TEST_WORK/srv/|g
-		s|\"zk1:2181[^\"]*\"|\"$address\", timeout=4|
-		s|zk1:2181[^ ]*|$address|; s|app/leader|app/$lock|g"
-}
-
-# own NAME COMMAND: what that word of the page stands for, in scripts and, with a job on stdin, in
-# Python. It runs in the directory of its machine, $HOST.
-own () {
-	printf '#!/bin/sh\n%s\n' "$2" >"bin/$1" &&
-	chmod +x "bin/$1"
-}
-
-# program MACHINE NAME: prints the name of the file that has it.
-program () {
-	mkdir -p "$1" &&
-	case $2 in
-	*.py) { block setup.py && cat own.py && block "$2"; } ;;
-	*) block "$2" ;;
-	esac >"$1/$2" &&
-	test -s "$1/$2"
-}
-
-# start MACHINE NAME: the program of that name runs there, in a process group of its own.
-start () {
-	program "$1" "$2" &&
-	case $2 in
-	*.py) start_with=$PYTHON ;;
-	*) start_with="sh" ;;
-	esac &&
-	launch "$1" env -C "$1" HOST="$1" PATH="$TEST_WORK/bin:$builddir:$PATH" setsid "$start_with" "$2"
-}
-
-# ends MACHINE: its program does, by itself; returns its status.
-ends () {
-	ends_pid=$(cat "$1/pid") &&
-	wait_for 10 "! alive $ends_pid" &&
-	wait "$ends_pid"
-}
-
-# crash MACHINE: all that it has started is gone at once.
-crash () {
-	kill -9 "-$(cat "$1/pid")" &&
-	! wait "$(cat "$1/pid")"
-}
-
-# on MOUNT COMMAND...: for the other one.
-on () {
-	mount=$1
-	shift
-	"$@"
-	on_status=$?
-	mount=m1
-	return "$on_status"
-}
-
-# zkcli COMMAND...: quicker than zk.
-zkcli () {
-	"$builddir/zkcli" -q -server "$server_addr" "$@"
-}
-
-# contenders N PATH: so many hold, or wait for, that lock.
-contenders () {
-	wait_for 10 "test \"\$(zkcli ls $2 | grep -o __lock__ | wc -l)\" = $1"
-}
+. "$srcdir/t/lib/recipes.sh"
 
 test_expect_success 'the mount, and the directories' - <<\EOT
-	mkdir bin && own hostname 'echo "$HOST"' &&
-	cat >own.py <<-\EOF &&
-	import subprocess
-	def own(name):
-	    return lambda job=b"": subprocess.run([name], input=job).returncode == 0
-	healthy, reload, backup, handle, restart = map(own, "healthy reload backup handle restart".split())
-	def lead():
-	    open("leads", "w").close()
-	    time.sleep(60)
-	socket.gethostname = lambda: os.environ["HOST"]
-	EOF
-	start_server && start_proxy proxy &&
-	address=$server_addr &&
-	mount () {
-		mount_zkfs "${6##*/}" "$4" "$5"
-	} &&
-	block setup.sh >setup && . ./setup &&
-	mount_zkfs m2 hard,timeout=4 "$(cat proxy/addr)" &&
-	test_equal 7 "$(ls m2 | grep -vc zookeeper)"
+	set_up &&
+	test_equal 8 "$(ls m2 | grep -vc zookeeper)"
 EOT
 
 leader_of () (
@@ -109,7 +21,7 @@ test_expect_success 'election: one leads, and the next when that is killed, or c
 	lock=other address=$(cat proxy/addr) && start c leader.py && wait_for 10 'test -e c/leads' &&
 	address=$server_addr && start d leader.sh && contenders 2 /app/other &&
 	test_equal "$(uname -n) c" "$(leader_of leader) $(leader_of other)" &&
-	! test -e b/leads && ! test -e d/leads &&
+	! test -e b/leads && ! test -e d/leads && wait_for 10 'grep waiting d/log' &&
 	silence "$(cat proxy/pid)" &&
 	wait_for 20 'test -e b/leads' && ! alive "$(cat a/leads)" &&
 	wait_for 20 'test -e d/leads' && ! alive "$(cat c/pid)" &&
@@ -137,7 +49,7 @@ test_expect_success 'registry: who is healthy is listed' - <<\EOT
 EOT
 
 test_expect_success 'configuration: each version is loaded once, whoever sets it, also after a removal' - <<\EOT
-	own reload 'cat web.conf >>loaded' &&
+	own reload 'cat web.conf >>loaded' && own check true &&
 	echo 1 >web.conf && cp web.conf m2/config/web &&
 	start a config.sh && start b config.py &&
 	wait_for 10 'grep 1 a/loaded && grep 1 b/loaded' &&
@@ -153,6 +65,41 @@ test_expect_success 'configuration: each version is loaded once, whoever sets it
 	wait_for 10 'grep 5 a/loaded && grep 5 b/loaded' &&
 	test_equal '1 2 3 4 5 1 2 3 4 5' "$(echo $(cat a/loaded b/loaded))" &&
 	crash a && crash b
+EOT
+
+test_expect_success 'configuration: a rejected version is not installed, and a failed reload is repeated' - <<\EOT
+	own check '! grep bad "$1" >>rejected' &&
+	own reload '! rm broken 2>/dev/null && cat web.conf >loaded' &&
+	echo bad >m2/config/web && start a config.sh && start b config.py &&
+	wait_for 10 'test "$(wc -l <a/rejected)" -ge 2 && grep bad b/rejected' &&
+	test_equal '5 5' "$(cat a/web.conf b/web.conf | xargs)" &&
+	touch a/broken b/broken && echo 6 >m2/config/web &&
+	test_status 1 ends b && start b config.py &&
+	wait_for 10 'grep 6 a/loaded && grep 6 b/loaded' && ! test -e a/broken &&
+	crash a && crash b
+EOT
+
+# upstream_is SERVER...: nginx has loaded exactly these, in the end.
+upstream_is () {
+	printf 'server %s;\n' "$@" >expected && wait_for 10 'cmp expected nginx/loaded'
+}
+
+# t4574 has the real nginx.
+test_expect_success 'upstream: nginx gets the valid addresses, and never an empty or rejected list' - <<\EOT
+	own nginx 'case $1 in
+		-qt) ! grep :99999 web.new >>rejected ;;
+		-s) ! rm broken 2>/dev/null && cp web.servers loaded ;;
+		esac' &&
+	test_when_finished 'rm bin/grep' && own grep "$(command -v grep)"' "$@" || ! echo "$1" >>misses' &&
+	mkdir nginx && touch nginx/broken && printf a:8080 >m2/web/a && echo b:8080 >m2/web/b &&
+	echo 'c:1; } server { listen d:80' >m2/web/c &&
+	start a upstream.sh && upstream_is a:8080 b:8080 && ! test -e nginx/broken &&
+	echo c:99999 >m2/web/c && wait_for 10 'test "$(wc -l <nginx/rejected)" -ge 2' &&
+	test_cmp expected nginx/web.servers &&
+	rm m2/web/c m2/web/b && upstream_is a:8080 &&
+	rm nginx/misses m2/web/a && wait_for 10 'test "$(wc -l <nginx/misses)" -ge 2' &&
+	test_cmp expected nginx/web.servers &&
+	crash a
 EOT
 
 test_expect_success 'cron: of all machines one does the job, and another one if that crashes' - <<\EOT
@@ -188,7 +135,7 @@ test_expect_success 'queue: each job is done once, and after a crash again' - <<
 	test_equal 'crash sh 1 py 1 sh 2 py 2 crash' "$(echo $(cat done))" &&
 	on m2 start c work.sh &&
 	for i in 3 4 5 6 7 8; do echo "sh $i" | sh a/put.sh || return 1; done &&
-	wait_for 10 'test "$(wc -l <done)" -ge 12 && test -z "$(find m1/jobs m1/taken m1/tmp -type f)"' &&
+	wait_for 10 'test "$(wc -l <done)" -ge 12 && test -z "$(find m1/jobs m1/taken m1/tmp -type f ! -name "*.lock")"' &&
 	test_equal 'sh 3 sh 4 sh 5 sh 6 sh 7 sh 8' "$(echo $(sed 1,6d done | sort))" &&
 	crash a && crash b && crash c
 EOT
@@ -207,6 +154,15 @@ test_expect_success 'rolling restart: one after the other, and none after one th
 	own healthy true &&
 	start a restart.sh && ends a && start b restart.py && ends b &&
 	test_equal 'a down a down b down' "$(echo $(cat restarts))"
+EOT
+
+test_expect_success 'semaphore: an unhealthy service keeps its place, and the daemons stay' - <<\EOT
+	own restart 'sleep 60 & echo $! >daemon; exit 1' && own healthy 'test -e well' &&
+	start a semaphore.sh && start b semaphore.sh && wait_for 10 'test -s a/daemon && test -s b/daemon' &&
+	on m2 start c semaphore.sh && wait_for 10 'grep ^waiting m2/.zkfs/locks' && ! test -e c/daemon &&
+	touch b/well c/well && ends c && alive "$(cat a/pid)" && touch a/well && ends a && ends b &&
+	alive "$(cat a/daemon)" && alive "$(cat b/daemon)" && alive "$(cat c/daemon)" &&
+	kill $(cat a/daemon b/daemon c/daemon)
 EOT
 
 test_expect_success 'mirror: the directory is the same, and what was so is not written' - <<\EOT
@@ -286,9 +242,6 @@ test_expect_success 'backup: modes and links return, and each mode before its se
 		precedes '/etc/private mode=0700' '/etc/private/db SECRET' || return 1
 	done
 EOT
-
-as_nobody () { setpriv --reuid 65534 --regid 65534 --clear-groups "$@"; }
-prereq_NOBODY () { as_nobody test -x "$TEST_WORK"; }
 
 test_expect_success ROOT,NOBODY 'backup: read-only directories are restored without privilege' - <<\EOT
 	mkdir m1/home && mount_for_now home posix,allow_other "$server_addr/home" && mount=home &&

@@ -7,8 +7,9 @@ test_expect_success 'zkrun keeps its lock on nodes whose leader loses the other 
 	in_cluster holders.py nodes zkrun sever:leader
 '
 
-test_expect_success XATTR,RSYNC 'the recipes keep their promises through an expiry, a remount and SIGKILL' '
-	in_cluster recipes.py clients --options ,timeout=4 --faults expiry mount-stopped scripts-killed
+test_expect_success XATTR,RSYNC 'the recipes keep their promises through an expiry during a stop, a remount and SIGKILL' '
+	in_cluster recipes.py clients --options ,timeout=4 \
+		--seed 2 --faults zkrun-stopped+expiry mount-stopped scripts-killed
 '
 
 test_done

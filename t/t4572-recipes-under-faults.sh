@@ -16,6 +16,19 @@ do
 	done
 done
 
+for stop in mount-stopped zkrun-stopped
+do
+	test_expect_success "after $stop, a slow leader keeps its lock, but ends in time at a fault" "
+		in_cluster recipes.py clients --options ,timeout=4 --faults \
+			$stop+slow $stop+slow+expiry $stop+mount-killed $stop+mount-frozen
+	"
+done
+
+test_expect_success 'the same holds while a node stops' '
+	in_cluster recipes.py nodes --options ,timeout=6 --faults \
+		mount-stopped+expiry mount-stopped+mount-killed mount-stopped+slow+mount-frozen
+'
+
 use_release 1.1.0
 
 # finds VERDICT FAULT [SED]: in that release's recipes, with the mount option that they ask for.

@@ -124,6 +124,9 @@ class Host:
 
     def end_mount(self, number):
         self.zkfs.send_signal(number)
+        self.wait_for_end_of_mount()
+
+    def wait_for_end_of_mount(self):
         wait_for("the end of the mount", lambda: self.zkfs.poll() is not None)
         assert self.zkfs.returncode in (0, -signal.SIGKILL), self.zkfs.returncode
 
