@@ -121,8 +121,7 @@ static void forward(struct job *job, int number, msec_t now_ms, struct job_order
  */
 static void forward_reaper_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 {
-	if (job->reaper_term_ms != JOB_LONG_AGO &&
-	    job->command_term_ms < job->reaper_term_ms - FRONT_MS)
+	if (job->command_term_ms < job->reaper_term_ms - FRONT_MS)
 		forward(job, SIGTERM, now_ms, orders);
 	job->reaper_term_ms = JOB_LONG_AGO;
 }
@@ -292,7 +291,7 @@ static msec_t wake_ms(const struct job *job)
 {
 	msec_t wake_ms = job->phase_end_ms;
 
-	if (job->phase == JOB_WAITING || job->phase >= JOB_STORING)
+	if (job->phase >= JOB_STORING)
 		return wake_ms;
 	if (!job->is_in_danger)
 		wake_ms = msec_min(wake_ms, lease_term_ms(&job->lease));

@@ -76,7 +76,7 @@ bool proc_read_process(pid_t pid, struct proc_process *ret_process)
 {
 	struct proc_process process = {.pid = pid};
 	struct proc_path path;
-	char text[HEAD_SIZE];
+	char text[HEAD_SIZE] = "";
 	const char *name = text + strlen("Name:\t");
 
 	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/status", (int)pid); /* it fits */

@@ -109,13 +109,13 @@ static bool has_succeeded(const struct trial *trial, msec_t now_ms)
 	const struct step *end = NULL;
 
 	for (const struct step *step = trial->steps; step->happening && step->ms < now_ms; step++) {
+		bool is_signal = step->happening >= SIGNAL && step->happening <= REAPER_SIGNAL;
+
+		if ((is_signal && step->number == SIGTERM) || step->happening == LOCK_LOST ||
+		    (!end && step->happening == MOUNT_STOPS))
+			return false;
 		if (!end && (step->happening == EXITS || step->happening == DIES))
 			end = step;
-		else if (step->number == SIGTERM && step->happening >= SIGNAL &&
-			 step->happening <= REAPER_SIGNAL)
-			return false;
-		else if (step->happening == LOCK_LOST || (!end && step->happening == MOUNT_STOPS))
-			return false;
 	}
 	return end && end->happening == EXITS && end->number == 0;
 }

@@ -102,6 +102,9 @@ static void take_step(struct world *world, const struct step *step)
 	case NEXT_RUN:
 		feed(world, (struct job_event){.kind = JOB_READY});
 		break;
+	case TASK_EXITS:
+		feed(world, (struct job_event){.kind = JOB_MUST_EXIT, .number = step->number});
+		break;
 	case FRONT_KILLED:
 		feed(world, (struct job_event){.kind = JOB_FRONT_GONE});
 		world->is_front_frozen = true;

@@ -34,6 +34,7 @@ enum happening {
 	STORE_FAILS,
 	STORE_HANGS,
 	NEVER_READY,
+	TASK_EXITS,    /* number: the status */
 	REAPER_PAUSES, /* number: for how long */
 };
 
