@@ -18,7 +18,7 @@ BuildRequires:  sqlite-devel >= 3.34
 Requires:       fuse3
 Requires(pre):  shadow-utils
 Provides:       user(zkfs) group(zkfs)
-Recommends:     cyrus-sasl-md5 e2fsprogs openssl
+Recommends:     attr cyrus-sasl-md5 e2fsprogs openssl
 
 %description
 zkfs mounts the namespace of any Apache ZooKeeper ensemble: znodes are files and

@@ -8,6 +8,7 @@ EXTRA_DIST += \
 	%D%/cluster.py \
 	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \
+	%D%/compared.py \
 	%D%/crowd.py \
 	%D%/damage.py \
 	%D%/damage.sh \
@@ -47,7 +48,7 @@ EXTRA_DIST += \
 	%D%/proxy.py \
 	%D%/raw.py \
 	%D%/reaper.py \
-	%D%/recipes.py \
+	%D%/recipes.py %D%/recipes.sh \
 	%D%/reconfig.sh \
 	%D%/releases.sh \
 	%D%/replacing.py \
@@ -63,6 +64,7 @@ EXTRA_DIST += \
 	%D%/tls.sh \
 	%D%/trips.py \
 	%D%/trips.sh \
+	%D%/web-servers.py \
 	%D%/whole-tree.py \
 	%D%/zk_run.py \
 	%D%/zk.py \
