@@ -70,10 +70,25 @@ test_expect_success 'a daemon below a start script gets one SIGTERM, whoever is 
 	done
 EOT
 
+# stop_unit PID...: a process named systemd signals zkrun, its helpers and these, and then stays.
+stop_unit () {
+	cp /bin/sh bin/systemd && passes 200 &&
+	bin/systemd -c 'kill "$@" && timeout 20 sh -c "until test -s a/terms; do sleep 0.01; done" &&
+		sleep 0.7 && :' sh "$(cat a/pid)" $(pgrep -P "$(cat a/pid)") "$@"
+}
+
 test_expect_success 'so does a command when systemd signals every process' - <<\EOT
-	cp /bin/sh bin/systemd && spawn a lock m1/f patient && runs a &&
-	bin/systemd -c 'kill "$@" && until test -s a/terms; do sleep 0.01; done; sleep 0.7' \
-		sh "$(cat a/pid)" $(pgrep -P "$(cat a/pid)") "$(cat a/command)" &&
+	spawn a lock m1/f setsid patient && runs a && stop_unit "$(cat a/command)" &&
+	saves a && ends a 0
+EOT
+
+cgroups=$(findmnt -nt cgroup2 -o TARGET | head -n 1)
+prereq_CGROUP () { test -w "$cgroups" || { echo "no writable cgroup2"; return 1; }; }
+
+test_expect_success CGROUP 'even if the command has left the unit' - <<\EOT
+	scope=$(mktemp -d "$cgroups/zkfs-test.XXXXXX") &&
+	test_when_finished "wait_for 10 'rmdir $scope'" &&
+	spawn a lock m1/f patient && runs a && cat a/command >"$scope/cgroup.procs" && stop_unit &&
 	saves a && ends a 0
 EOT
 
@@ -106,6 +121,13 @@ test_expect_success 'a silence during a planned stop ends the command before the
 	kill "$(mount_pid short)" && wait_for 10 'test -e a/term' &&
 	test_when_finished "kill -s CONT $(cat proxy/pid)" && silence "$(cat proxy/pid)" &&
 	ends b 0 && ends a 75 && test_grep 'not confirmed in time' a/log
+EOT
+
+# It would otherwise begin files that the mount takes for last writes, and commits half-written.
+test_expect_success 'a remaining process gets SIGTERM as soon as the mount stops' - <<\EOT
+	mount_zkfs late && spawn a lock --grace 60 late/f leave 0 && runs a &&
+	wait_for 10 "! pgrep -x -P $(reaper_of a) leave" &&
+	kill "$(mount_pid late)" && gets_term a && saves a && ends a 0
 EOT
 
 test_expect_success 'a lazy unmount is a planned stop too' - <<\EOT

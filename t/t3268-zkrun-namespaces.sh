@@ -67,8 +67,10 @@ EOT
 # ---- bind mounts ----
 
 # contained PROPAGATION SOURCE ARGUMENT...: zkrun in a namespace in which SOURCE is bound to "inside".
+# systemd's sandboxes are slaves that share their mounts again, which SHARE=--make-rshared imitates.
 script contained <<\END
-exec unshare -m --propagation "$1" sh -c 'mount --rbind "$2" inside && shift 2 && exec zkrun "$@"' sh "$@"
+exec unshare -m --propagation "$1" sh -c '
+	mount --rbind $SHARE "$2" inside && shift 2 && exec zkrun "$@"' sh "$@"
 END
 
 is_waiting () {
@@ -92,11 +94,15 @@ test_expect_success 'each verb exits if the mount point itself is bound, and wai
 	start c contained slave host/zk watch inside/w cat inside/w &&
 	start d contained private host/zk wait -v inside/absent &&
 	start e contained slave host watch inside/zk/w cat inside/zk/w &&
+	start f env SHARE=--make-rshared contained slave host/zk watch inside/w cat inside/w &&
+	start g env SHARE=--make-rshared contained slave host watch inside/zk/w cat inside/zk/w &&
+	sees f old && sees g old &&
 	contenders 2 /f && runs b && sees c old && sees e old && wait_for 10 'grep waiting d/log' &&
 	begun=$(now_ms) && stop_mount host/zk &&
-	ends a 66 && ends b 66 && ends c 66 && ends d 66 && test_took_less_than 9000 "$begun" &&
+	ends a 66 && ends b 66 && ends c 66 && ends d 66 && ends f 66 &&
+	test_took_less_than 9000 "$begun" &&
 	! alive "$(cat b/command)" && test_grep 'no new one reaches' a/log &&
-	echo new >m2/w && mount_zkfs host/zk && sees e new
+	echo new >m2/w && mount_zkfs host/zk && sees e new && sees g new
 EOT
 
 # "own" has mounted in its private namespace itself, as a container with /dev/fuse can.

@@ -94,17 +94,19 @@ static void forward_signal(struct front *front, int number, enum message_kind ki
 
 static void forward_signals(struct front *front)
 {
-	sigset_t own, group;
+	sigset_t own, group, service;
 
 	sigemptyset(&own);
 	sigpending(&own);
 	if (!sigisemptyset(&own))
 		message_poll(NULL, 0, msec_monotonic() + GROUP_DELAY_MS);
 	/* A later signal of another number waits for the next call, and so for its own delay. */
-	witnesses_ask(front->witnesses, &group);
+	witnesses_ask(front->witnesses, &group, &service);
 	for (int number = 1; number < NSIG; number++) {
 		if (sigismember(&group, number) == 1)
 			forward_signal(front, number, MESSAGE_GROUP_SIGNAL);
+		else if (sigismember(&service, number) == 1)
+			forward_signal(front, number, MESSAGE_SERVICE_SIGNAL);
 		else if (sigismember(&own, number) == 1)
 			forward_signal(front, number, MESSAGE_SIGNAL);
 	}

@@ -34,11 +34,7 @@ static msec_t last_chance_ms(const struct job *job)
 static void schedule_stop(struct job *job, msec_t term_ms, msec_t kill_ms)
 {
 	job->term_ms = msec_min(job->term_ms, term_ms);
-	job->kill_ms = msec_min(job->kill_ms, kill_ms);
-	if (job->limit_ms == RUN_NEVER)
-		return;
-	job->term_ms = msec_min(job->term_ms, job->limit_ms - last_chance_ms(job));
-	job->kill_ms = msec_min(job->kill_ms, job->limit_ms);
+	job->kill_ms = msec_min(job->kill_ms, msec_min(kill_ms, job->limit_ms));
 }
 
 /* ---- reasons to end ---- */
@@ -51,7 +47,8 @@ static void decide(struct job *job, int status)
 
 static bool has_succeeded(const struct job *job)
 {
-	return job->status == 0 && !job->was_told_to_stop && !job->is_in_danger;
+	return job->status == 0 && !job->was_told_to_stop && !job->is_in_danger &&
+	       !job->was_cut_short;
 }
 
 static void enter_danger(struct job *job, int status, msec_t now_ms)
@@ -77,24 +74,25 @@ static void check_lease(struct job *job, msec_t now_ms, struct job_orders *order
 		lose_lock(job, JOB_NOTICE_UNCONFIRMED, now_ms, orders);
 }
 
-/* The remaining processes of a command that has exited keep their time, if the mount can wait. */
+/*
+ * The mount takes the files that are begun from now on for deliberate last writes (fs/ending.h), so
+ * even the remaining processes of a command that has exited get SIGTERM at once.
+ */
 static void take_planned_stop(struct job *job, const struct job_event *event, msec_t now_ms,
 			      struct job_orders *orders)
 {
 	msec_t release_ms = msec_min(job->lease.timeout_ms / RELEASE_SHARE, RELEASE_MAX_MS);
 
+	job->is_mount_stopping = true;
 	if (event->end_ms != RUN_NEVER)
 		job->limit_ms = msec_max(event->end_ms - release_ms,
 					 now_ms + lease_emergency_ms(&job->lease));
-	if (job->phase == JOB_DRAINING)
-		schedule_stop(job, job->term_ms, job->kill_ms);
-	if (job->phase > JOB_RUNNING)
-		return;
 	if (job->status < 0)
 		orders->notice = JOB_NOTICE_STOPPING;
-	job->was_told_to_stop = true;
 	decide(job, event->number);
-	schedule_stop(job, now_ms, now_ms + grace_ms(job));
+	/* In JOB_ENDED, --keep may still leave the processes running. */
+	if (job->phase != JOB_ENDED)
+		schedule_stop(job, now_ms, now_ms + grace_ms(job));
 }
 
 /* ---- signals ---- */
@@ -172,18 +170,26 @@ static void take_end_of_command(struct job *job, const struct job_event *event, 
 
 static void end_job(struct job *job, msec_t now_ms, struct job_orders *orders)
 {
+	const struct run_options *options = job->options;
+
 	job->phase = JOB_DONE;
-	if (!job->options->once_key || job->status != 0)
-		return;
-	if (has_succeeded(job)) {
+	if (options->once_key && has_succeeded(job)) {
 		job->phase = JOB_STORING;
 		job->phase_end_ms = now_ms + msec_max(ANSWER_MS, job->lease.timeout_ms);
 		orders->stores_key = true;
-		return;
-	}
-	orders->notice = JOB_NOTICE_KEY_NOT_STORED;
-	if (job->is_in_danger)
+	} else if (options->once_key && job->status == 0) {
+		orders->notice = JOB_NOTICE_KEY_NOT_STORED;
+		job->status = job->is_in_danger || job->was_cut_short ? RUN_EXIT_LOST : 0;
+	} else if (options->keeps_processes && job->status == 0 && job->was_cut_short) {
 		job->status = RUN_EXIT_LOST;
+	}
+}
+
+static bool leaves_processes(const struct job *job)
+{
+	if (job->options->verb == RUN_LOCK)
+		return job->options->keeps_processes && has_succeeded(job);
+	return !job->was_told_to_stop && !job->was_killed && job->term_ms == RUN_NEVER;
 }
 
 static void begin_draining(struct job *job, msec_t now_ms, struct job_orders *orders)
@@ -191,11 +197,10 @@ static void begin_draining(struct job *job, msec_t now_ms, struct job_orders *or
 	msec_t grace_end_ms = now_ms + grace_ms(job);
 
 	job->phase = JOB_DRAINING;
-	if (job->was_told_to_stop || job->was_killed || job->is_in_danger)
-		schedule_stop(job, now_ms, grace_end_ms);
-	else if (job->options->verb != RUN_LOCK ||
-		 (job->options->keeps_processes && has_succeeded(job)))
+	if (leaves_processes(job))
 		end_job(job, now_ms, orders);
+	else if (job->was_told_to_stop || job->was_killed || job->is_mount_stopping)
+		schedule_stop(job, now_ms, grace_end_ms);
 	else
 		schedule_stop(job, grace_end_ms, grace_end_ms + last_chance_ms(job));
 }
@@ -213,7 +218,8 @@ static void send_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 				  job->command_term_ms >= recent_ms,
 		.spares_group = !job->is_in_danger && job->group_term_ms >= recent_ms,
 	};
-	job->has_sent_term = !orders->sweep.spares_group || job->limit_ms != RUN_NEVER;
+	job->was_cut_short = job->is_in_danger || job->is_mount_stopping;
+	job->has_sent_term = !orders->sweep.spares_group || job->is_mount_stopping;
 	if (job->has_sent_term)
 		return;
 	/* A process may have started after the group's SIGTERM, so another one follows later. */

@@ -17,9 +17,11 @@
  *     no later than lease_kill_ms(). No option changes that.
  *  2. While the lock is safe, a process gets SIGKILL only after SIGTERM and the grace period, or
  *     because a stopping mount waits no longer. The command gets neither unless the mount stops.
+ *     A recent SIGTERM to the process group stands for zkrun's own.
  *  3. The lock is released only when no process is left, or after a success with --keep.
  *  4. The key of --once is stored only after a success, and before the release.
- *  5. The first reason to exit gives the status. Only a key that was not stored changes a 0.
+ *  5. The first reason to exit gives the status. A 0 changes only if --once or --keep
+ *     could not do its work.
  */
 enum job_phase {
 	JOB_WAITING, /* no command runs */
@@ -40,7 +42,9 @@ struct job {
 	struct lease lease;
 	/* Why the job ends: */
 	bool is_in_danger;
-	bool was_told_to_stop; /* by a signal, or by the task while the command ran */
+	bool is_mount_stopping;
+	bool was_cut_short;    /* zkrun has sent SIGTERM for one of those two reasons */
+	bool was_told_to_stop; /* by a signal */
 	bool was_killed;       /* a signal has ended the command */
 	/* When a SIGTERM from outside has last arrived, or a time long ago: */
 	msec_t command_term_ms;
@@ -79,7 +83,7 @@ enum job_signal_target { JOB_TO_FRONT, JOB_TO_GROUP, JOB_TO_REAPER };
 struct job_signal {
 	int number;
 	enum job_signal_target target;
-	bool has_reached_command; /* it went to the group, and the command is a member */
+	bool has_reached_command; /* the sender has signalled the command too */
 	bool is_ignored;          /* zkrun was started with SIG_IGN for it */
 };
 

@@ -21,6 +21,7 @@ zkrun_SOURCES = \
 	%D%/main.c \
 	%D%/message.c %D%/message.h \
 	%D%/once.c %D%/once.h \
+	%D%/origin.c %D%/origin.h \
 	%D%/proc.c %D%/proc.h \
 	%D%/reaper.c %D%/reaper.h \
 	%D%/roster.c %D%/roster.h \

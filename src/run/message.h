@@ -9,8 +9,9 @@
 /* The parts of zkrun send each other these records over socket pairs. */
 enum message_kind {
 	/* From the front to the reaper: */
-	MESSAGE_SIGNAL,       /* number: a signal that was sent to the front alone */
-	MESSAGE_GROUP_SIGNAL, /* number: a signal that was sent to the process group */
+	MESSAGE_SIGNAL,         /* number: a signal that was sent to the front alone */
+	MESSAGE_GROUP_SIGNAL,   /* number: a signal that was sent to the process group */
+	MESSAGE_SERVICE_SIGNAL, /* number: a signal that was sent to each process of the service */
 	/* From the reaper to the front, which reports all its signals and then returns this: */
 	MESSAGE_SIGNALS_END,
 	/* From the task to the reaper, and from there to the front: */

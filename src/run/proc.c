@@ -11,7 +11,7 @@
 
 #include "src/base/mount_table.h"
 
-enum { HEAD_SIZE = 512, TABLE_READS_MAX = 3 };
+enum { HEAD_SIZE = 4096, TABLE_READS_MAX = 3 };
 enum { PID_LIMIT = 4194304 }; /* the kernel's PID_MAX_LIMIT */
 
 /* The text is empty if the file cannot be read. */
@@ -92,6 +92,17 @@ bool proc_read_process(pid_t pid, struct proc_process *ret_process)
 	return true;
 }
 
+bool proc_shares_cgroup(pid_t pid)
+{
+	struct proc_path path;
+	char own[HEAD_SIZE], other[HEAD_SIZE];
+
+	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/cgroup", (int)pid); /* it fits */
+	read_head("/proc/self/cgroup", own);
+	read_head(path.text, other);
+	return strcmp(own, other) == 0;
+}
+
 /* The kernel has put the arguments one after the other. */
 int proc_set_name(char **argv, const char *name)
 {
@@ -158,17 +169,22 @@ bool proc_is_unmounted(long mount_id)
 	return kind_of(mount_id) == UNLISTED;
 }
 
-bool proc_is_private(long mount_id)
+enum proc_propagation proc_propagation_of(long mount_id)
 {
+	enum proc_propagation propagation = PROC_UNKNOWN;
 	struct mount_table table;
-	bool is_private = false;
 
 	mount_table_init(&table);
-	for (size_t i = 0; i < table.count; i++)
-		if (table.entries[i].id == mount_id)
-			is_private = !table.entries[i].peer_group && !table.entries[i].master_group;
+	for (size_t i = 0; i < table.count; i++) {
+		const struct mount_entry *entry = &table.entries[i];
+
+		if (entry->id == mount_id && entry->master_group)
+			propagation = PROC_SLAVE;
+		else if (entry->id == mount_id)
+			propagation = entry->peer_group ? PROC_SHARED : PROC_PRIVATE;
+	}
 	mount_table_release(&table);
-	return is_private;
+	return propagation;
 }
 
 int proc_open_mounts(void)

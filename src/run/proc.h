@@ -24,6 +24,9 @@ struct proc_process {
 /* Returns false if the process does not exist, or is hidden. */
 bool proc_read_process(pid_t pid, struct proc_process *ret_process);
 
+/* Whether the process is certainly in the control groups of this one. */
+bool proc_shares_cgroup(pid_t pid);
+
 /* Replace the name and the arguments that ps(1) shows for this process. Returns 0 or -1. */
 int proc_set_name(char **argv, const char *name);
 
@@ -36,8 +39,9 @@ bool proc_is_zkfs(long mount_id);
 /* Whether that zkfs is certainly unmounted. If /proc does not answer, both return false. */
 bool proc_is_unmounted(long mount_id);
 
-/* Whether that mount certainly neither receives nor shares mounts; see mount_namespaces(7). */
-bool proc_is_private(long mount_id);
+/* How a mount is connected to others; see mount_namespaces(7). A slave may be shared too. */
+enum proc_propagation { PROC_UNKNOWN, PROC_PRIVATE, PROC_SHARED, PROC_SLAVE };
+enum proc_propagation proc_propagation_of(long mount_id);
 
 /* Returns a descriptor that reports POLLPRI once after a mount or an unmount, or -1. */
 int proc_open_mounts(void);

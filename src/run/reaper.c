@@ -12,8 +12,11 @@
 #include "src/run/descendants.h"
 #include "src/run/job.h"
 #include "src/run/message.h"
+#include "src/run/proc.h"
 #include "src/run/signals.h"
 #include "src/run/task.h"
+
+enum { YOUNG_MS = 100 }; /* a signal needs less time to get here through the front */
 
 struct reaper {
 	const struct run_options *options;
@@ -24,6 +27,7 @@ struct reaper {
 	int signal_fd;
 	int task_fds[2];       /* this thread's end, and the task's */
 	int lock_fd;           /* -1: there is no lease yet */
+	msec_t start_ms;       /* of the last command */
 	int command_status;    /* of the last command that has ended */
 	struct message reason; /* the task's last MESSAGE_STOP or MESSAGE_LOST */
 	bool has_named_killed;
@@ -121,6 +125,7 @@ static int start_command(struct reaper *reaper)
 	if (child < 0)
 		return child;
 	reaper->descendants.command = child;
+	reaper->start_ms = msec_monotonic();
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
 	reaper->command.failure_fd = -1;
 	return 0;
@@ -193,17 +198,37 @@ static msec_t feed(struct reaper *reaper, const struct job_event *event)
 
 /* ---- events ---- */
 
-static void feed_signal(struct reaper *reaper, int number, enum job_signal_target target)
+/* A service's processes are signalled one by one, so a command that has just started is missed. */
+static bool has_reached_command(const struct reaper *reaper, enum message_kind kind)
 {
-	const struct descendants *descendants = &reaper->descendants;
-	struct job_event event = {.kind = JOB_SIGNAL, .signal = {number, target}};
+	pid_t command = reaper->descendants.command;
+
+	if (!command || kind == MESSAGE_SIGNAL)
+		return false;
+	if (kind == MESSAGE_GROUP_SIGNAL)
+		return getpgid(command) == reaper->descendants.group;
+	return msec_monotonic() - reaper->start_ms > YOUNG_MS && proc_shares_cgroup(command);
+}
+
+static void feed_signal(struct reaper *reaper, struct job_signal signal)
+{
 	struct sigaction action;
 
-	event.signal.has_reached_command = target == JOB_TO_GROUP && descendants->command &&
-					   getpgid(descendants->command) == descendants->group;
-	event.signal.is_ignored =
-		sigaction(number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
-	feed(reaper, &event);
+	signal.is_ignored =
+		sigaction(signal.number, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+	feed(reaper, &(struct job_event){.kind = JOB_SIGNAL, .signal = signal});
+}
+
+static void take_front_signal(struct reaper *reaper, const struct message *message)
+{
+	const struct job_signal signal = {
+		.number = message->number,
+		.target = message->kind == MESSAGE_SIGNAL ? JOB_TO_FRONT : JOB_TO_GROUP,
+		.has_reached_command = has_reached_command(reaper, message->kind),
+	};
+
+	for (int i = 0; i < message->count; i++)
+		feed_signal(reaper, signal);
 }
 
 static void take_front_messages(struct reaper *reaper)
@@ -216,9 +241,8 @@ static void take_front_messages(struct reaper *reaper)
 	while (!(error = message_receive(reaper->front_fd, &message))) {
 		if (message.kind == MESSAGE_SIGNALS_END)
 			feed_number(reaper, JOB_SIGNALS_END, 0);
-		for (int i = 0; i < message.count; i++)
-			feed_signal(reaper, message.number,
-				    message.kind == MESSAGE_SIGNAL ? JOB_TO_FRONT : JOB_TO_GROUP);
+		else
+			take_front_signal(reaper, &message);
 	}
 	if (error == -EAGAIN)
 		return;
@@ -264,7 +288,8 @@ static void take_own_signals(struct reaper *reaper)
 	struct signalfd_siginfo info;
 
 	while (read(reaper->signal_fd, &info, sizeof(info)) > 0)
-		feed_signal(reaper, (int)info.ssi_signo, JOB_TO_REAPER);
+		feed_signal(reaper, (struct job_signal){.number = (int)info.ssi_signo,
+							.target = JOB_TO_REAPER});
 }
 
 static void take_exits(struct reaper *reaper)

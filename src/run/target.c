@@ -37,7 +37,7 @@ static int sync_mount(const char *dir)
 	return error;
 }
 
-static uint64_t read_origin(const char *dir)
+static uint64_t read_namespace(const char *dir)
 {
 	char text[24] = "";
 
@@ -57,7 +57,7 @@ static int check_mount(const struct walk *walk)
 	if (size < 0)
 		return errno == EACCES ? 0 : -errno;
 	connection[size] = '\0';
-	walk->target->origin = read_origin(dir.text);
+	walk->target->namespace = read_namespace(dir.text);
 	if (strcmp(connection, "none") == 0 ||
 	    (strcmp(connection, "stale") == 0 && walk->age != TARGET_STALE))
 		return -ETIMEDOUT;
@@ -79,7 +79,7 @@ static int enter(struct walk *walk, int fd)
 		target->mount_id = mount_id;
 		target->is_on_zkfs = proc_is_zkfs(mount_id);
 		target->connection[0] = '\0';
-		target->origin = 0;
+		target->namespace = 0;
 	}
 	if (fstat(fd, &target->stat) < 0)
 		return errno == ENOENT ? -ESTALE : -errno;

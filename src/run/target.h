@@ -21,7 +21,7 @@ struct target {
 	uint64_t link_times; /* changes whenever a symbolic link on the way does */
 	/* These are valid after an error too: */
 	long mount_id;
-	uint64_t origin; /* the mount namespace of the zkfs process; 0: unknown */
+	uint64_t namespace; /* the mount namespace of the zkfs process; 0: unknown */
 	bool is_on_zkfs;
 	char connection[TARGET_CONNECTION_SIZE]; /* user.zk.connection, or empty */
 };

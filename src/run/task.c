@@ -5,20 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "src/base/mount_table.h"
 #include "src/base/thread.h"
-#include "src/run/proc.h"
 
-enum {
-	RETRY_MIN_MS = 10,
-	RETRY_MAX_MS = 250,
-	QUIET_MS = 1000,
-	/* A service manager has restarted a zkfs in the same container by then. */
-	UNKNOWN_ORIGIN_MS = 10000,
-};
-
-/* The inode number of the host's mount namespace is fixed, or one of the first two dynamic ones. */
-#define FIRST_NAMESPACE_MAX 0xf0000001
+enum { RETRY_MIN_MS = 10, RETRY_MAX_MS = 250, QUIET_MS = 1000 };
 
 int task_find(struct task *task, enum target_age age)
 {
@@ -29,10 +18,7 @@ int task_find(struct task *task, enum target_age age)
 	target_release(&task->target);
 	error = target_find(task->options->path, age, changes, &task->target);
 	task->has_seen_zkfs |= task->target.is_on_zkfs;
-	if (task->target.origin) {
-		task->last_mount.mount_id = task->target.mount_id;
-		task->last_mount.origin = task->target.origin;
-	}
+	origin_note(&task->origin, &task->target);
 	return error;
 }
 
@@ -141,23 +127,11 @@ static bool is_final(const struct task *task, int error)
 	       strcmp(task->failure.connection, task->target.connection) == 0;
 }
 
-/*
- * A dead mount is replaced by the next zkfs in the same mount namespace, or by propagation from
- * another one. A copy that received mounts becomes private once its source is unmounted.
- */
 static bool is_dead_for_good(const struct task *task, int error)
 {
-	long mount_id = task->target.mount_id;
-	uint64_t origin = task->last_mount.mount_id == mount_id ? task->last_mount.origin : 0;
-	uint64_t namespace = mount_table_namespace();
-
-	if (error != -ENOTCONN || task->failure.error != error || !task->target.is_on_zkfs)
-		return false;
-	if (origin ? origin == namespace : namespace <= FIRST_NAMESPACE_MAX)
-		return false;
-	return msec_monotonic() - task->failure.same_since_ms >=
-		       (origin ? QUIET_MS : UNKNOWN_ORIGIN_MS) &&
-	       proc_is_private(mount_id);
+	return error == -ENOTCONN && task->failure.error == error && task->target.is_on_zkfs &&
+	       origin_is_cut_off(&task->origin, task->target.mount_id,
+				 msec_monotonic() - task->failure.same_since_ms);
 }
 
 static void await_retry(struct task *task, int error)

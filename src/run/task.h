@@ -2,6 +2,7 @@
 #define RUN_TASK_H
 
 #include "src/run/message.h"
+#include "src/run/origin.h"
 #include "src/run/pace.h"
 #include "src/run/target.h"
 
@@ -17,10 +18,7 @@ struct task {
 	bool has_seen_zkfs;
 	bool has_started;     /* the command. No error ends the task from then on */
 	msec_t next_round_ms; /* the latest time for it after TASK_AWAITS_CHANGE */
-	struct {
-		long mount_id;
-		uint64_t origin;
-	} last_mount; /* that has told its origin */
+	struct origin origin;
 	struct {
 		int error; /* of the last round, or 0 */
 		char connection[TARGET_CONNECTION_SIZE];

@@ -17,6 +17,7 @@ enum { ANSWER_MS = 1000 };
 struct testimony {
 	bool is_answer;
 	sigset_t signals;
+	sigset_t service_signals; /* those among them that went to the whole service */
 };
 
 /* ---- the child ---- */
@@ -31,25 +32,22 @@ static bool signals_every_process(pid_t sender)
 	return strcmp(process.name, "systemd") == 0 || strcmp(process.name, REAPER_NAME) == 0;
 }
 
-static bool matters(pid_t sender, int place)
-{
-	/* The parent only continues the witness. */
-	return sender != getppid() && (place == WITNESS_INSIDE || !signals_every_process(sender));
-}
-
-static void answer(int fd, int signal_fd, int place)
+static void answer(int fd, int signal_fd)
 {
 	struct testimony testimony = {.is_answer = true};
 	struct signalfd_siginfo info;
 
-	sigemptyset(&testimony.signals);
-	while (read(signal_fd, &info, sizeof(info)) > 0)
-		if (matters((pid_t)info.ssi_pid, place))
-			sigaddset(&testimony.signals, (int)info.ssi_signo);
+	while (read(signal_fd, &info, sizeof(info)) > 0) {
+		if ((pid_t)info.ssi_pid == getppid())
+			continue; /* the parent only continues the witness */
+		sigaddset(&testimony.signals, (int)info.ssi_signo);
+		if (signals_every_process((pid_t)info.ssi_pid))
+			sigaddset(&testimony.service_signals, (int)info.ssi_signo);
+	}
 	(void)send(fd, &testimony, sizeof(testimony), MSG_NOSIGNAL); /* the parent may be gone */
 }
 
-static _Noreturn void observe(int fd, int signal_fd, int place)
+static _Noreturn void observe(int fd, int signal_fd)
 {
 	static const struct testimony call;
 	struct pollfd fds[] = {{fd, POLLIN, 0}, {signal_fd, POLLIN, 0}};
@@ -65,7 +63,7 @@ static _Noreturn void observe(int fd, int signal_fd, int place)
 		}
 		if (recv(fd, &question, 1, 0) <= 0)
 			_exit(0);
-		answer(fd, signal_fd, place);
+		answer(fd, signal_fd);
 		fds[1].fd = signal_fd;
 	}
 }
@@ -86,7 +84,7 @@ static int start(struct witness witnesses[WITNESS_COUNT], int place, int signal_
 		if (place == WITNESS_OUTSIDE)
 			(void)setsid();                  /* a new child leads no group */
 		(void)proc_set_name(argv, WITNESS_NAME); /* it works under any name */
-		observe(fds[1], signal_fd, place);
+		observe(fds[1], signal_fd);
 	}
 	error = witnesses[place].pid < 0 ? -errno : 0;
 	close(fds[1]);
@@ -112,42 +110,40 @@ static void stop(struct witness *witness)
 	(void)waitpid(witness->pid, NULL, 0); /* the caller may have reaped it */
 }
 
-/* Returns whether there was an answer. */
-static bool take_testimonies(struct witness *witness, sigset_t *signals)
+/* Add the waiting testimonies to the sum. */
+static void take_testimonies(struct witness *witness, struct testimony *sum)
 {
 	struct testimony testimony;
-	bool has_answer = false;
 	ssize_t size;
 
 	while ((size = recv(witness->fd, &testimony, sizeof(testimony), 0)) > 0) {
-		has_answer |= testimony.is_answer;
-		sigorset(signals, signals, &testimony.signals);
+		sum->is_answer |= testimony.is_answer;
+		sigorset(&sum->signals, &sum->signals, &testimony.signals);
+		sigorset(&sum->service_signals, &sum->service_signals, &testimony.service_signals);
 	}
 	if (size == 0 || errno != EAGAIN)
 		stop(witness);
-	return has_answer;
 }
 
-static void ask(struct witness *witness, sigset_t *ret_signals)
+static struct testimony ask(struct witness *witness)
 {
 	msec_t end_ms = msec_monotonic() + ANSWER_MS;
+	struct testimony sum = {0};
 
-	sigemptyset(ret_signals);
 	if (witness->fd >= 0)
-		(void)take_testimonies(witness, ret_signals); /* an answer would be a late one */
+		take_testimonies(witness, &sum);
 	if (witness->fd < 0)
-		return;
+		return sum;
+	sum.is_answer = false; /* it was a late one */
 	continue_if_stopped(witness);
 	(void)send(witness->fd, "?", 1, MSG_NOSIGNAL); /* the next recv reports a failure */
-	while (!take_testimonies(witness, ret_signals) && witness->fd >= 0 &&
-	       msec_monotonic() < end_ms)
+	while (!sum.is_answer && witness->fd >= 0 && msec_monotonic() < end_ms) {
 		message_poll(&(struct pollfd){witness->fd, POLLIN, 0}, 1, end_ms);
+		take_testimonies(witness, &sum);
+	}
+	return sum;
 }
 
-/*
- * The outside has the lower ID, and is asked last. A sender that goes through the processes in
- * either order has therefore reached it, if it has reached both the front and the inside.
- */
 int witnesses_start(struct witness witnesses[WITNESS_COUNT], int signal_fd, char **argv)
 {
 	int error = start(witnesses, WITNESS_OUTSIDE, signal_fd, argv);
@@ -155,15 +151,29 @@ int witnesses_start(struct witness witnesses[WITNESS_COUNT], int signal_fd, char
 	return error ? error : start(witnesses, WITNESS_INSIDE, signal_fd, argv);
 }
 
-void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_signals)
+/*
+ * The ID of the outside lies between those of the caller and the inside, and it is asked last. A
+ * sender that goes through the IDs in either order has reached it, if it has reached both others.
+ */
+void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_group,
+		   sigset_t *ret_service)
 {
-	sigset_t outside;
+	struct testimony inside = ask(&witnesses[WITNESS_INSIDE]);
+	struct testimony outside;
+	sigset_t pending;
 
-	ask(&witnesses[WITNESS_INSIDE], ret_signals);
-	ask(&witnesses[WITNESS_OUTSIDE], &outside);
-	for (int number = 1; number < NSIG; number++)
-		if (sigismember(&outside, number) == 1)
-			sigdelset(ret_signals, number);
+	sigpending(&pending);
+	outside = ask(&witnesses[WITNESS_OUTSIDE]);
+	sigemptyset(ret_group);
+	sigemptyset(ret_service);
+	for (int number = 1; number < NSIG; number++) {
+		if (sigismember(&pending, number) != 1 || sigismember(&inside.signals, number) != 1)
+			continue;
+		if (sigismember(&inside.service_signals, number) == 1)
+			sigaddset(ret_service, number);
+		else if (sigismember(&outside.signals, number) != 1)
+			sigaddset(ret_group, number);
+	}
 }
 
 void witnesses_stop(struct witness witnesses[WITNESS_COUNT])

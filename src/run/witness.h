@@ -10,8 +10,10 @@
  *
  *	inside  outside  the sender has signalled
  *	no      no       the front
- *	yes     no       the group, or it is known to signal every process: the command has it too
- *	yes     yes      each process of this executable, as with pidof(8): the command has not
+ *	yes     no       the group
+ *	yes     yes      each process of this executable, as with pidof(8)
+ *
+ * If systemd or an outer zkrun has signalled a witness, it has signalled the whole service.
  */
 enum { WITNESS_OUTSIDE, WITNESS_INSIDE, WITNESS_COUNT };
 
@@ -25,8 +27,12 @@ struct witness {
  * shows. Returns 0 or a negative errno.
  */
 int witnesses_start(struct witness witnesses[WITNESS_COUNT], int signal_fd, char **argv);
-/* Get the group's signals since the last call. Each witness has a second to answer. */
-void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_signals);
+/*
+ * Get those of the caller's pending signals that went to its group, and those that went to the
+ * whole service. Each witness has a second to answer.
+ */
+void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_group,
+		   sigset_t *ret_service);
 /* End the processes, and reap them. */
 void witnesses_stop(struct witness witnesses[WITNESS_COUNT]);
 
