@@ -64,6 +64,11 @@ test_expect_success HIDEPID 'watch ends a hidden child of its run' - <<\EOT
 	runs a && tell a TERM && ends a 143 && test -s a/terms && ! alive "$(cat a/command)"
 EOT
 
+test_expect_success 'process 1 refuses --keep, because its exit would kill the daemon' - <<\EOT
+	refused 64 'process 1' unshare -pf --mount-proc zkrun lock --keep m2/f true &&
+	unshare -pf --mount-proc zkrun lock m2/f true
+EOT
+
 # ---- bind mounts ----
 
 # contained PROPAGATION SOURCE ARGUMENT...: zkrun in a namespace in which SOURCE is bound to "inside".

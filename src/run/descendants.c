@@ -61,7 +61,9 @@ static size_t collect_children(const struct descendants *descendants, struct pro
 	for (size_t i = found_count; i < all->count; i++) {
 		struct proc_process process = all->items[i];
 
-		if (process.parent != parent || is_spared_daemon(descendants, process.pid))
+		/* The reaper of a nested zkrun has its own session, but is no daemon. */
+		if (process.parent != parent || (is_spared_daemon(descendants, process.pid) &&
+						 strcmp(process.name, REAPER_NAME) != 0))
 			continue;
 		all->items[i] = all->items[found_count];
 		all->items[found_count++] = process;

@@ -114,8 +114,8 @@ static void forward(struct job *job, int number, msec_t now_ms, struct job_order
 }
 
 /*
- * The mount names the reaper as the holder of the lock, so an operator may send it SIGTERM. But a
- * service manager may have sent the same signal to every process, which only the front can tell.
+ * The mount names the reaper as the holder of the lock, so an operator may send it SIGTERM. But
+ * the sender may signal the front or the command too, so the reaper first waits for such a report.
  */
 static void forward_reaper_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 {
@@ -137,10 +137,9 @@ static void take_signal(struct job *job, const struct job_signal *signal, msec_t
 		forward(job, number, now_ms, orders);
 	if (signal->is_ignored || !signal_is_fatal(number))
 		return;
-	if (number == SIGTERM && signal->target == JOB_TO_REAPER) {
+	if (number == SIGTERM && signal->target == JOB_TO_REAPER &&
+	    job->reaper_term_ms == JOB_LONG_AGO)
 		job->reaper_term_ms = now_ms;
-		orders->asks_for_signals = true;
-	}
 	if (job->phase == JOB_WAITING || job->options->verb == RUN_WATCH)
 		decide(job, RUN_EXIT_SIGNAL + number);
 	if (signal_is_stop(number))
@@ -380,7 +379,6 @@ struct job_orders job_step(struct job *job, const struct job_event *event, msec_
 		take_signal(job, &event->signal, now_ms, &orders);
 		break;
 	case JOB_SIGNALS_END:
-		forward_reaper_term(job, now_ms, &orders);
 		if (job->phase == JOB_ENDED)
 			job->phase_end_ms = now_ms;
 		break;

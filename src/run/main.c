@@ -199,6 +199,9 @@ static char **parse_options(struct run_options *options, int argc, char **argv)
 		errx(RUN_EXIT_USAGE, "-s and --holders exclude each other");
 	if (options->once_key && (options->is_shared || has_holders))
 		errx(RUN_EXIT_USAGE, "--once excludes -s and --holders");
+	if (options->keeps_processes && getpid() == 1)
+		errx(RUN_EXIT_USAGE,
+		     "--keep cannot work in process 1, whose exit kills all others");
 	return argv + optind;
 }
 
