@@ -87,7 +87,7 @@ upstream_is () {
 # t4574 has the real nginx.
 test_expect_success 'upstream: nginx gets the valid addresses, and never an empty or rejected list' - <<\EOT
 	own nginx 'case $1 in
-		-qt) ! grep :99999 web.new >>rejected ;;
+		-qt) test -s web.servers && ! grep :99999 web.new >>rejected ;;
 		-s) ! rm broken 2>/dev/null && cp web.servers loaded ;;
 		esac' &&
 	test_when_finished 'rm bin/grep' && own grep "$(command -v grep)"' "$@" || ! echo "$1" >>misses' &&
@@ -156,8 +156,9 @@ test_expect_success 'rolling restart: one after the other, and none after one th
 	test_equal 'a down a down b down' "$(echo $(cat restarts))"
 EOT
 
-test_expect_success 'semaphore: an unhealthy service keeps its place, and the daemons stay' - <<\EOT
-	own restart 'sleep 60 & echo $! >daemon; exit 1' && own healthy 'test -e well' &&
+test_expect_success 'semaphore: a failed restart is repeated, a sick service keeps its place, daemons stay' - <<\EOT
+	own restart 'test -e tried || { : >tried; exit 1; }; sleep 60 & echo $! >daemon' &&
+	own healthy 'test -e well' &&
 	start a semaphore.sh && start b semaphore.sh && wait_for 10 'test -s a/daemon && test -s b/daemon' &&
 	on m2 start c semaphore.sh && wait_for 10 'grep ^waiting m2/.zkfs/locks' && ! test -e c/daemon &&
 	touch b/well c/well && ends c && alive "$(cat a/pid)" && touch a/well && ends a && ends b &&

@@ -62,10 +62,11 @@ EOT
 
 test_expect_success 'cron: the next machine repeats a failed job' - <<\EOT
 	own date 'cat ../today' && own backup 'echo "$HOST" >>../backups; test "$HOST" != a' &&
-	echo 2027-01-01 >today &&
+	date +%F >today &&
+	start a cron.py && test_status 1 ends a &&
 	start a cron.sh && test_status 1 ends a && start b cron.sh && ends b && start c cron.sh && ends c &&
-	echo 2027-01-02 >today && start c cron.sh && ends c &&
-	test_equal 'a b c' "$(xargs <backups)"
+	echo 2000-01-01 >today && start c cron.sh && ends c &&
+	test_equal 'a a b c' "$(xargs <backups)"
 EOT
 
 test_expect_success RELEASED_SOURCE 'cron: the new script and that of 1.2.0 skip the day of the other' - <<\EOT
