@@ -208,9 +208,12 @@ test_expect_success 'watch ends its current run, and no daemon' - <<\EOT
 EOT
 
 test_expect_success 'it ends a run under a nested lock, and waits for that' - <<\EOT
-	spawn a watch --grace 60 m1/watched sh -c 'zkrun lock m1/inner patient; :' && runs a &&
-	passes 200 && tell a TERM && gets_term a && passes 700 && alive "$(cat a/pid)" &&
-	saves a && ends a 143
+	for command in patient 'setsid patient'
+	do
+		spawn a watch --grace 60 m1/watched sh -c "zkrun lock m1/inner $command; :" && runs a &&
+		passes 200 && tell a TERM && gets_term a && passes 700 && alive "$(cat a/pid)" &&
+		saves a && ends a 143 || return 1
+	done
 EOT
 
 test_done

@@ -54,6 +54,16 @@ static bool is_spared_daemon(const struct descendants *descendants, pid_t pid)
 	       getsid(pid) != getsid(0);
 }
 
+/*
+ * The reaper of a nested zkrun has its own session, but is no daemon. Neither is the child of a
+ * process that is included although it has its own session.
+ */
+static bool is_left_out(const struct descendants *descendants, const struct proc_process *process)
+{
+	return is_spared_daemon(descendants, process->pid) &&
+	       strcmp(process->name, REAPER_NAME) != 0 && getsid(process->parent) == getsid(0);
+}
+
 /* Move the children of a process after the first found_count items. Returns the new count. */
 static size_t collect_children(const struct descendants *descendants, struct processes *all,
 			       size_t found_count, pid_t parent)
@@ -61,9 +71,7 @@ static size_t collect_children(const struct descendants *descendants, struct pro
 	for (size_t i = found_count; i < all->count; i++) {
 		struct proc_process process = all->items[i];
 
-		/* The reaper of a nested zkrun has its own session, but is no daemon. */
-		if (process.parent != parent || (is_spared_daemon(descendants, process.pid) &&
-						 strcmp(process.name, REAPER_NAME) != 0))
+		if (process.parent != parent || is_left_out(descendants, &process))
 			continue;
 		all->items[i] = all->items[found_count];
 		all->items[found_count++] = process;
