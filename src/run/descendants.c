@@ -60,8 +60,11 @@ static bool is_spared_daemon(const struct descendants *descendants, pid_t pid)
  */
 static bool is_left_out(const struct descendants *descendants, const struct proc_process *process)
 {
+	pid_t parent_session = getsid(process->parent); /* -1: the parent has just ended */
+
 	return is_spared_daemon(descendants, process->pid) &&
-	       strcmp(process->name, REAPER_NAME) != 0 && getsid(process->parent) == getsid(0);
+	       strcmp(process->name, REAPER_NAME) != 0 &&
+	       (parent_session < 0 || parent_session == getsid(0));
 }
 
 /* Move the children of a process after the first found_count items. Returns the new count. */

@@ -217,7 +217,8 @@ static void send_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 				  job->command_term_ms >= recent_ms,
 		.spares_group = !job->is_in_danger && job->group_term_ms >= recent_ms,
 	};
-	job->reaper_term_ms = JOB_LONG_AGO;
+	if (!orders->sweep.spares_command)
+		job->reaper_term_ms = JOB_LONG_AGO;
 	job->was_cut_short = job->is_in_danger || job->is_mount_stopping;
 	job->has_sent_term = !orders->sweep.spares_group || job->is_mount_stopping;
 	if (job->has_sent_term)
