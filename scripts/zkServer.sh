@@ -209,13 +209,13 @@ stop () {
 	then
 		remember_node || echo "'start' will not mount this node again" >&2
 	fi
+	# A node waits up to 4 minutes for the commands of zkrun lock --grace.
+	if is_node; then patience=3000; else patience=600; fi
 	if running_pid
 	then
 		kill "$pid" 2>/dev/null || ! running_pid ||
 			fail_to_stop "user $(id -un) may not signal process $pid"
-		# A node waits up to 4 minutes for the commands of zkrun lock --grace.
 		waited=0
-		if is_node; then patience=3000; else patience=600; fi
 		while kill -0 "$pid" 2>/dev/null && test "$waited" -lt "$patience"
 		do
 			sleep 0.1
