@@ -268,7 +268,8 @@ int main(int argc, char **argv)
 	if (inherited_repair(&why) < 0)
 		errx(RUN_EXIT_SYSTEM, "%s", why.text);
 	options.verb = parse_verb(argc > 1 ? argv[1] : "");
-	parse_operands(&options, parse_options(&options, argc - 1, copy_words(argv + 1, argc - 1)));
+	options.words = copy_words(argv + 1, argc - 1);
+	parse_operands(&options, parse_options(&options, argc - 1, options.words));
 	options.argv = argv;
 	if (!proc_is_usable())
 		errx(RUN_EXIT_SYSTEM, "/proc is not mounted, or belongs to another PID namespace");

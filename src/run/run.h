@@ -51,6 +51,7 @@ struct run_options {
 	char **command;
 	char *workdir;   /* the working directory if that is on zkfs, or NULL */
 	char **argv;     /* the strings that ps(1) shows; no other field points into them */
+	char **words;    /* their copy, without the first */
 	msec_t wait_ms;  /* 0: try once; RUN_NEVER: no limit */
 	msec_t grace_ms; /* -1: the default */
 	int conflict_status;
