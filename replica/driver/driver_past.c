@@ -145,10 +145,12 @@ struct past_job *driver_new_past_job(struct driver *driver, const struct auth_id
 		.reads_all = config->skip_acl || auth_is_super(ids),
 		.sees_authors = config->history.shows_authors || auth_is_super(ids),
 		.has_extended_types = config->extended_types,
+		.is_standalone = !replica_zab(driver->replica),
 		.is_cut_off = !replica_is_serving(driver->replica) ||
 			      replica_is_read_only(driver->replica),
 		.tree_zxid = tree ? tree_zxid(tree) : 0,
 		.erases = blob_ref(driver->past->erases),
+		.begun_us = usec_monotonic(),
 		.owner = driver,
 	};
 	job->applied_zxid = server ? server_applied(server) : job->tree_zxid;

@@ -270,6 +270,18 @@ static enum zk_code answer_ordinary(struct past_inquiry *inquiry, int32_t opcode
 
 /* ---- the batch ---- */
 
+static enum zk_code answer_changed(const struct past_inquiry *inquiry, struct jute_reader *reader,
+				   struct buf *out)
+{
+	struct zk_changed_question question;
+
+	zk_changed_question_read(reader, &question);
+	if (reader->error)
+		return ZK_MARSHALLINGERROR;
+	past_answer_changed(inquiry->job, inquiry->reader, &question, out);
+	return ZK_OK;
+}
+
 /* Nothing is appended unless the result is ZK_OK. A watch on the past would never fire. */
 static enum zk_code answer_request(struct past_inquiry *inquiry, int32_t opcode, struct bytes body,
 				   struct buf *out)
@@ -283,6 +295,8 @@ static enum zk_code answer_request(struct past_inquiry *inquiry, int32_t opcode,
 	is_question = bytes_equal_text(path, ZK_PAST_PATH);
 	if (opcode != ZK_OP_GET_ACL)
 		(void)jute_read_boolean(&reader);
+	if (bytes_equal_text(path, ZK_CHANGED_PATH))
+		return answer_changed(inquiry, &reader, out);
 	if (is_question)
 		zk_past_question_read(&reader, &inquiry->question);
 	if (reader.error)

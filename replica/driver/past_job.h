@@ -6,16 +6,18 @@
 #include "replica/tree/auth.h"
 #include "src/base/blob.h"
 #include "src/base/list.h"
+#include "src/zk/changed.h"
 #include "src/zk/past.h"
 
 /*
  * A job is a batch of requests about the past from one client, with a copy of all that their
  * answers depend on. The loop makes it, and a thread of past_pool.h runs it.
  *
- *	past_job.c     the requests and replies on the wire, and WHEN
- *	past_access.c  who may see what
- *	past_znode.c   one znode
- *	past_log.c     a page of changes
+ *	past_job.c      the requests and replies on the wire, and WHEN
+ *	past_access.c   who may see what
+ *	past_znode.c    one znode
+ *	past_log.c      a page of changes
+ *	past_changed.c  the paths that have changed since a zxid
  */
 struct past_job {
 	struct list link;
@@ -31,10 +33,12 @@ struct past_job {
 	bool reads_all; /* skipACL, or the super user */
 	bool sees_authors;
 	bool has_extended_types;
+	bool is_standalone;
 	bool is_cut_off;     /* The server has no leader, so others may have later changes. */
 	zxid_t tree_zxid;    /* of the last transaction that was applied */
 	zxid_t applied_zxid; /* The same, or the start of an epoch that has no transaction yet. */
 	struct blob *erases; /* the table that past_access.c describes, or NULL */
+	int64_t begun_us;    /* when the loop made the job */
 
 	/* It is called on the loop, also if the job was cancelled: then there are no replies. */
 	void (*done)(struct past_job *job);
@@ -66,6 +70,10 @@ struct past_inquiry {
 int past_read_znode(struct past_inquiry *inquiry); /* at answer.zxid */
 int past_read_log(struct past_inquiry *inquiry);
 int past_name_span(struct past_inquiry *inquiry); /* The sentence is its result. */
+
+/* Append the answer, which may be a refusal. The reader may be NULL. */
+void past_answer_changed(const struct past_job *job, struct undo_log_reader *reader,
+			 const struct zk_changed_question *question, struct buf *out);
 
 /* Those of the wanted permissions that this one ACL gives the client. */
 int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int32_t wanted);

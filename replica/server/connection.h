@@ -165,8 +165,10 @@ struct connection {
 	size_t past_count;     /* So many of them are QUEUED_PAST. */
 	uint32_t ping_count;   /* This many of them are pings. */
 	struct buf past_batch; /* SERVER_PAST names it. It is empty once the driver has answered. */
-	size_t ephemeral_size; /* of all in queue */
-	size_t queued_size;    /* It is the sum over the queue, as is the next. */
+	msec_t past_sent_ms;   /* when the driver got that batch */
+	bool is_past_overtaken; /* A request of the batch has been answered without the driver. */
+	size_t ephemeral_size;  /* of all in queue */
+	size_t queued_size;     /* It is the sum over the queue, as is the next. */
 	size_t answer_size;
 	size_t written_size; /* The bodies of the queued writes have this size. */
 	struct list backlog; /* struct backlog_frame */

@@ -126,6 +126,13 @@ void intake_drain(struct server *server, struct connection *connection)
 		intake_resume(server, connection, PAUSE_THROTTLE);
 }
 
+void intake_drain_after_past(struct server *server, struct connection *connection)
+{
+	intake_drain(server, connection);
+	if (connection->past_count == 0)
+		intake_resume(server, connection, PAUSE_PAST);
+}
+
 static void take_read(struct server *server, struct connection *connection,
 		      const struct client_request *request)
 {

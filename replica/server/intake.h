@@ -12,6 +12,8 @@ void intake_frame(struct server *server, struct connection *connection, struct b
 		  msec_t received_ms);
 /* Answer the requests at the head of the queue that wait for nothing. */
 void intake_drain(struct server *server, struct connection *connection);
+/* The same after a request about the past has been answered, for which writes may wait. */
+void intake_drain_after_past(struct server *server, struct connection *connection);
 /* Lift one reason for a pause. If it was the last one, take the frames of the backlog. */
 void intake_resume(struct server *server, struct connection *connection, enum pause_reason reason);
 /* Take the requests that waited until fewer, or smaller ones, are in process. */

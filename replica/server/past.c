@@ -6,6 +6,7 @@
 #include "replica/server/usage.h"
 #include "replica/tree/request.h"
 #include "src/base/assert.h"
+#include "src/zk/changed.h"
 #include "src/zk/opcode.h"
 #include "src/zk/past.h"
 #include "src/zk/path.h"
@@ -51,7 +52,8 @@ bool past_is_asked(const struct server *server, const struct client_request *req
 		return false;
 	switch (request->opcode) {
 	case ZK_OP_GET_DATA:
-		return bytes_equal_text(path, ZK_PAST_PATH) || past_has_path(server, path);
+		return bytes_equal_text(path, ZK_PAST_PATH) ||
+		       bytes_equal_text(path, ZK_CHANGED_PATH) || past_has_path(server, path);
 	case ZK_OP_EXISTS:
 	case ZK_OP_GET_CHILDREN:
 	case ZK_OP_GET_CHILDREN2:
@@ -92,19 +94,18 @@ void past_dispatch(struct server *server, struct connection *connection)
 		jute_write_int(batch, queued->request.opcode);
 		jute_write_buffer(batch, queued->request.body);
 	}
+	connection->past_sent_ms = server->now_ms;
 	action_emit(server, &(struct server_action){.type = SERVER_PAST,
 						    .connection = connection->id,
 						    .bytes = buf_bytes(batch)});
 }
 
-static void answer(struct server *server, struct connection *connection,
-		   struct jute_reader *replies)
+static void answer(struct server *server, struct connection *connection, enum zk_code code,
+		   struct bytes body)
 {
 	struct queued *queued = queue_first(connection);
-	enum zk_code code = jute_read_int(replies);
-	struct bytes body = jute_read_buffer(replies);
 
-	ASSERT(!replies->error && queued && queued->kind == QUEUED_PAST);
+	ASSERT(queued && queued->kind == QUEUED_PAST);
 	reply_count(server, connection, &queued->request);
 	buf_append(reply_begin(server, connection, queued->request.xid, code), body.data,
 		   bytes_size(body));
@@ -117,12 +118,38 @@ static void answer(struct server *server, struct connection *connection,
 
 void past_answer(struct server *server, struct connection *connection, struct bytes replies)
 {
+	size_t size = connection->is_past_overtaken ? 0 : bytes_size(replies);
 	struct jute_reader reader;
 
 	buf_release(&connection->past_batch);
-	jute_reader_init(&reader, replies.data, bytes_size(replies), bytes_size(replies));
-	while (jute_left(&reader) > 0 && connection->state != CONNECTION_CLOSED)
-		answer(server, connection, &reader);
+	connection->is_past_overtaken = false;
+	jute_reader_init(&reader, replies.data, size, size);
+	while (jute_left(&reader) > 0 && connection->state != CONNECTION_CLOSED) {
+		enum zk_code code = jute_read_int(&reader);
+		struct bytes body = jute_read_buffer(&reader);
+
+		ASSERT(!reader.error);
+		answer(server, connection, code, body);
+	}
+}
+
+static bool is_overdue(const struct server *server, const struct connection *connection)
+{
+	const struct queued *first = queue_first(connection);
+
+	return connection->state == CONNECTION_ESTABLISHED && first && first->kind == QUEUED_PAST &&
+	       bytes_equal_text(system_path_of(first->request.body), ZK_CHANGED_PATH) &&
+	       server->now_ms - connection->past_sent_ms >=
+		       msec_min(connection->timeout_ms / 10, ZK_CHANGED_WAIT_MS_MAX);
+}
+
+bool past_fail_overdue(struct server *server, struct connection *connection)
+{
+	if (!is_overdue(server, connection))
+		return false;
+	connection->is_past_overtaken = true;
+	answer(server, connection, ZK_OPERATIONTIMEOUT, bytes_of("", 0));
+	return true;
 }
 
 /* ---- writes ---- */

@@ -10,6 +10,10 @@
  * the driver, together with those that follow it directly. A connection has one batch there at a
  * time. Its later writes wait until the last of them is answered, because a write must be
  * at the head of the queue when its transaction is applied.
+ *
+ * A mount sends the question of src/zk/changed.h by itself, so a slow disk or a busy thread must
+ * not hold up its session. When that question is overdue, it fails here. The driver's replies to
+ * its batch are then dropped, and the other requests of the batch go to the driver again.
  */
 
 /* Return whether the path is at or below /zookeeper/at. */
@@ -21,6 +25,8 @@ void past_enqueue(struct server *server, struct connection *connection,
 void past_dispatch(struct server *server, struct connection *connection);
 /* Send the replies that server_past_answered has brought. */
 void past_answer(struct server *server, struct connection *connection, struct bytes replies);
+/* Return whether the first request was such an overdue question, which has now failed. */
+bool past_fail_overdue(struct server *server, struct connection *connection);
 /* The past is read-only, and only the super user erases it. Any other write gets ZK_OK. */
 enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
 			      const struct auth_ids *ids);

@@ -208,9 +208,7 @@ void server_past_answered(struct server *server, connection_id_t id, struct byte
 	/* The pings of a paused connection are not read. */
 	if (connection->paused)
 		server_connection_heard(server, id);
-	intake_drain(server, connection);
-	if (connection->past_count == 0)
-		intake_resume(server, connection, PAUSE_PAST);
+	intake_drain_after_past(server, connection);
 	intake_unstall(server);
 }
 

@@ -4,6 +4,7 @@
 #include "replica/server/lease.h"
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
+#include "replica/server/past.h"
 #include "replica/server/ping.h"
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
@@ -100,6 +101,28 @@ static void do_what_is_due(struct server *server)
 		removal_tick(server);
 }
 
+static msec_t next_past_review_ms(const struct server *server)
+{
+	enum { INTERVAL_MS = 100 };
+
+	if (server->queues.past_count == 0)
+		return INT64_MAX;
+	return msec_max(server->now_ms, server->past_reviewed_ms + INTERVAL_MS);
+}
+
+static void review_past(struct server *server)
+{
+	if (server->now_ms < next_past_review_ms(server))
+		return;
+	server->past_reviewed_ms = server->now_ms;
+	map_for_each (&server->connections.by_id, at) {
+		struct connection *connection = map_item(at, struct connection, by_id);
+
+		if (past_fail_overdue(server, connection))
+			intake_drain_after_past(server, connection);
+	}
+}
+
 void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 {
 	action_begin_event(server);
@@ -108,6 +131,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	server->wall_ms = wall_ms;
 	lease_tick(server);
 	ping_tick(server);
+	review_past(server);
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
@@ -132,6 +156,7 @@ msec_t server_next_tick_ms(const struct server *server)
 		return server->now_ms;
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
 	due_ms = msec_min(due_ms, ping_next_tick_ms(server));
+	due_ms = msec_min(due_ms, next_past_review_ms(server));
 	if (!server->intake.is_open)
 		return due_ms;
 	if (silence)

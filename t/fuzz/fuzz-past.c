@@ -1,9 +1,11 @@
 #include "t/fuzz/fuzz.h"
 
 #include "src/base/assert.h"
+#include "src/zk/changed.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
 #include "src/zk/past.h"
+#include "src/zk/path.h"
 
 static void check_when(struct bytes text)
 {
@@ -51,6 +53,22 @@ static void check_answer(struct jute_reader reader)
 	ASSERT(count == answer.log.changes.count || answer.log.changes.count < 0);
 }
 
+static void check_changed(struct jute_reader reader)
+{
+	struct zk_changed_question question;
+	struct zk_changed_answer answer;
+	struct zk_changed_znode znode;
+	int32_t count = 0;
+
+	zk_changed_answer_read(ZK_OK, reader, &answer);
+	for (size_t at = 0; zk_changed_next(&answer.znodes, &at, &znode); count++)
+		ASSERT(zk_path_is_valid(znode.path) && znode.kind <= ZK_CHANGED_ACL);
+	ASSERT(count == answer.znodes.count);
+	ASSERT(count == 0 || bytes_is_null(answer.refusal));
+	zk_changed_question_read(&reader, &question);
+	ASSERT(reader.error || (zk_path_is_valid(question.path) && question.since_zxid >= 0));
+}
+
 /*
  * A WHEN, a counter, a question about the past, or its answer. Claims: a time is read as it was
  * written, and every change of a log that was accepted can be read.
@@ -68,6 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		ASSERT(bytes_begins_with(question.path, bytes_of_text("/")));
 	jute_reader_init(&reader, data, size, size);
 	check_answer(reader);
+	check_changed(reader);
 	zk_past_question_read(&reader, &question);
 	ASSERT(reader.error || (question.when.value >= 0 && question.cursor.zxid >= 0));
 	return 0;

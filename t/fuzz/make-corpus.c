@@ -12,6 +12,7 @@
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/zk/changed.h"
 #include "src/zk/ensemble.h"
 #include "src/zk/load.h"
 #include "src/zk/opcode.h"
@@ -617,6 +618,21 @@ static void add_past(void)
 	buf_release(&changes);
 }
 
+static void add_changed(void)
+{
+	const struct zk_changed_znode znode = {.path = bytes_of_text("/app")};
+	struct buf znodes, bytes;
+
+	buf_init(&znodes, SIZE_MAX);
+	buf_init(&bytes, SIZE_MAX);
+	zk_changed_znode_write(&znodes, &znode);
+	zk_changed_answer_write(&bytes,
+				&(struct zk_changed_answer){.znodes = {1, buf_bytes(&znodes)}});
+	add("past", 101, nothing, buf_bytes(&bytes));
+	buf_release(&bytes);
+	buf_release(&znodes);
+}
+
 /* Each input is a list of changes to a file: an offset and a value. */
 static void add_history(void)
 {
@@ -663,6 +679,7 @@ int main(int argc, char **argv)
 	add_long_reconfig();
 	add_load_report();
 	add_past();
+	add_changed();
 	add_history();
 	add_conversations('>', REPLICA_LEADS);
 	add_conversations('<', REPLICA_FOLLOWS);

@@ -3,6 +3,7 @@
 
 #include "replica/tree/auth.h"
 #include "src/base/mem.h"
+#include "src/zk/changed.h"
 #include "src/zk/opcode.h"
 #include "src/zk/unreported.h"
 #include "t/unit/server/server-fixture.h"
@@ -153,12 +154,61 @@ static void the_checks_of_restored_watches_are_bounded(void **state)
 	free(shown);
 }
 
+static void ask_for_changes(struct fake_driver *driver)
+{
+	const struct zk_changed_question question = {.path = bytes_of_text("/")};
+	struct zk_request request;
+
+	zk_request_changed(&request, &question);
+	send_request(driver, WATCHER, &request);
+}
+
+static void answer_as_driver(struct fake_driver *driver, enum zk_code code)
+{
+	struct buf replies = fake_record();
+
+	jute_write_int(&replies, code);
+	jute_write_buffer(&replies, bytes_of("", 0));
+	server_past_answered(driver->server, WATCHER, buf_bytes(&replies));
+	fake_perform_all(driver);
+	buf_release(&replies);
+}
+
+static void a_slow_history_holds_up_no_session(void **state)
+{
+	struct fake_driver *driver = *state;
+	struct server_config config;
+
+	server_config_init(&config);
+	config.answers_past = true;
+	server_start_anew(state, &config);
+	(void)fake_connect(driver, WATCHER);
+	ask_for_changes(driver);
+	fake_read(driver, WATCHER, ZK_OP_EXISTS, "/", false);
+	fake_create(driver, WATCHER, "/a", "", 0);
+	fake_advance(driver, 100);
+	fake_expect_nothing(driver, WATCHER);
+	fake_advance(driver, ZK_CHANGED_WAIT_MS_MAX);
+	fake_expect_reply(driver, WATCHER, 1, ZK_OPERATIONTIMEOUT);
+	fake_expect_reply(driver, WATCHER, 2, ZK_OK);
+	fake_expect_reply(driver, WATCHER, 3, ZK_OK);
+
+	/* Other reads of the past have no limit, and never get the late answer. */
+	fake_read(driver, WATCHER, ZK_OP_EXISTS, "/zookeeper/at", false);
+	fake_advance(driver, 2 * ZK_CHANGED_WAIT_MS_MAX);
+	answer_as_driver(driver, ZK_OK);
+	fake_expect_nothing(driver, WATCHER);
+	answer_as_driver(driver, ZK_NOAUTH);
+	fake_expect_reply(driver, WATCHER, 4, ZK_NOAUTH);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(only_changes_without_an_event_raise_it),
 		TEST(restored_watches_report_only_readable_znodes),
 		TEST(the_checks_of_restored_watches_are_bounded),
+		TEST(a_slow_history_holds_up_no_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
