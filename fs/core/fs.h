@@ -187,6 +187,7 @@
  *	znode_stale  what the cache answers when no server does
  *	root         a root that is replaced by a symbolic link
  *	listing      which names a directory does not have
+ *	journal      the paths that may have changed lately, for zkrun watch
  *	ahead        reads ahead of programs that walk a tree
  *	value.c      a znode's value, shared by the cache and the handles
  *	change       watch events, told apart from own changes

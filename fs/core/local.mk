@@ -9,6 +9,7 @@ fs_libfs_a_SOURCES += \
 	%D%/fs.h \
 	%D%/incidents.h \
 	%D%/inval.c %D%/inval.h \
+	%D%/journal.c %D%/journal.h \
 	%D%/listing.c %D%/listing.h \
 	%D%/name.c %D%/name.h \
 	%D%/node.c %D%/node.h \

@@ -169,6 +169,7 @@ void znode_cache_release(struct znode_cache *cache)
 	ASSERT(cache->size == 0);
 	map_release(&cache->by_path);
 	map_release(&cache->by_hash);
+	journal_release(&cache->journal);
 }
 
 struct znode *znode_peek(const struct fs *fs, struct bytes path)
@@ -205,9 +206,19 @@ static void date_list(struct znode *znode, const struct zk_stat *stat)
 	znode->is_listed_ms_new = false;
 }
 
+/* Whether the Stat shows a change, which perhaps no event has reported. */
+static bool is_newer(const struct znode *znode, const struct zk_stat *stat)
+{
+	return znode->exists &&
+	       (znode->stat.mzxid != stat->mzxid || znode->stat.pzxid != stat->pzxid ||
+		znode->stat.aversion != stat->aversion);
+}
+
 /* The zxids of a new Stat tell whether the value and the list from before still hold. */
 void znode_store_stat(struct znode_cache *cache, struct znode *znode, const struct zk_stat *stat)
 {
+	if (is_newer(znode, stat))
+		journal_add(&cache->journal, znode_path(znode));
 	date_list(znode, stat);
 	if (znode->stat.aversion != stat->aversion)
 		znode->readable = false;
@@ -343,6 +354,7 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
 {
 	struct znode *znode = entry_find(fs, path);
 
+	journal_add(&fs->znodes.journal, path);
 	if (!znode)
 		return;
 	znode->known &= ~(parts | ZNODE_STAT);
@@ -356,6 +368,7 @@ void znode_doubt(struct fs *fs, struct bytes path)
 {
 	struct znode *znode = entry_find(fs, path);
 
+	journal_add(&fs->znodes.journal, path);
 	if (!znode)
 		return;
 	znode_store_value(&fs->znodes, znode, NULL);
@@ -368,6 +381,7 @@ void znode_doubt(struct fs *fs, struct bytes path)
 void znode_forget_all(struct fs *fs)
 {
 	znode_proof_forget(&fs->znodes);
+	journal_clear(&fs->znodes.journal);
 	map_for_each (&fs->znodes.by_path, at) {
 		struct znode *znode = map_item(at, struct znode, by_path);
 

@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "fs/core/attrs.h"
+#include "fs/core/journal.h"
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
@@ -202,6 +203,7 @@ struct znode_cache {
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	struct znode_proof proof;
+	struct journal journal;
 	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */

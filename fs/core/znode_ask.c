@@ -286,8 +286,11 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		wake(fs, znode, parts_of(question), code == ZK_OK ? ZK_MARSHALLINGERROR : code,
 		     error);
 	/* Parts that no event covers are not kept. */
-	if (!znode_is_busy(znode) && !znode_is_covered(fs, znode))
+	if (!znode_is_busy(znode) && !znode_is_covered(fs, znode)) {
 		znode->known = 0;
+		if (znode->exists)
+			journal_add(&fs->znodes.journal, znode_path(znode));
+	}
 	znode_unuse(fs, znode);
 	arm_next(fs);
 	znode_cache_shrink(&fs->znodes);
@@ -432,6 +435,7 @@ void znode_disarm(struct fs *fs, struct bytes path, unsigned watches)
 {
 	struct znode *znode = znode_peek(fs, path);
 
+	journal_add(&fs->znodes.journal, path);
 	if (!znode)
 		return;
 	listing_drop(&fs->znodes, znode);

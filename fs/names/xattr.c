@@ -1,5 +1,6 @@
 #include "fs/names/xattr.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -8,6 +9,8 @@
 #include <unistd.h>
 
 #include "fs/core/credentials.h"
+#include "fs/core/name.h"
+#include "fs/core/place.h"
 #include "fs/core/reply.h"
 #include "fs/core/root.h"
 #include "fs/events/change.h"
@@ -19,6 +22,7 @@
 #include "src/base/mem.h"
 #include "src/base/mount_table.h"
 #include "src/zk/code.h"
+#include "src/zk/path.h"
 
 /* XATTR_SIZE_MAX of the kernel. */
 enum { XATTR_VALUE_SIZE_MAX = 64 << 10 };
@@ -108,14 +112,28 @@ static bool print_field(struct buf *buf, const char *name, const struct zk_stat 
 	return false;
 }
 
+/* Parse "journal.POSITION". */
+static bool parse_position(const char *name, uint64_t *ret_position)
+{
+	static const char start[] = "journal.";
+	char *end;
+
+	if (strncmp(name, start, strlen(start)) != 0 || !isdigit((uint8_t)name[strlen(start)]))
+		return false;
+	*ret_position = strtoull(name + strlen(start), &end, 10);
+	return *end == '\0';
+}
+
 static bool is_name(const char *name)
 {
 	static const struct zk_stat none;
+	uint64_t position;
 	struct buf buf;
 	bool is;
 
 	if (strcmp(name, "path") == 0 || strcmp(name, "acl") == 0 || strcmp(name, "holders") == 0 ||
-	    strcmp(name, "connection") == 0 || strcmp(name, "mount_namespace") == 0)
+	    strcmp(name, "connection") == 0 || strcmp(name, "mount_namespace") == 0 ||
+	    strcmp(name, "journal") == 0 || parse_position(name, &position))
 		return true;
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
 	is = print_field(&buf, name, &none);
@@ -269,6 +287,49 @@ static void get_mount_namespace(struct op *op)
 	buf_release(&buf);
 }
 
+static void get_position(struct op *op)
+{
+	struct buf buf;
+
+	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
+	buf_printf(&buf, "%" PRIu64, journal_take_position(&op->request->fs->znodes.journal));
+	op_value(op, &buf);
+	buf_release(&buf);
+}
+
+struct changed_names {
+	const struct fs *fs;
+	struct buf lines;
+};
+
+static void add_changed_name(void *data, struct bytes path)
+{
+	struct changed_names *names = data;
+	char shown[NAME_SIZE_MAX + 1];
+
+	if (name_is_contender(zk_path_name(path)))
+		return;
+	place_shown_name(names->fs, path, shown);
+	buf_printf(&names->lines, "%s\n", shown);
+}
+
+/* Whoever may read a directory's attributes may list it, so deeper names are left out. */
+static void get_changed_names(struct op *op, uint64_t position)
+{
+	struct changed_names names = {.fs = op->request->fs};
+
+	buf_init(&names.lines, XATTR_VALUE_SIZE_MAX);
+	if (op->node->kind != NODE_DIR)
+		op_fail(op, ENODATA);
+	else if (!journal_visit(&names.fs->znodes.journal, position, op_path(op), add_changed_name,
+				&names) ||
+		 names.lines.error)
+		op_fail(op, EOVERFLOW);
+	else
+		op_value(op, &names.lines);
+	buf_release(&names.lines);
+}
+
 static void on_holders(void *data, int error, const struct buf *lines)
 {
 	if (error)
@@ -280,6 +341,7 @@ static void on_holders(void *data, int error, const struct buf *lines)
 static void get_value(struct op *op)
 {
 	struct zk_request zk_request;
+	uint64_t position;
 
 	if (strcmp(op->name, "path") == 0) {
 		get_path(op);
@@ -287,6 +349,10 @@ static void get_value(struct op *op)
 		get_connection(op);
 	} else if (strcmp(op->name, "mount_namespace") == 0) {
 		get_mount_namespace(op);
+	} else if (strcmp(op->name, "journal") == 0) {
+		get_position(op);
+	} else if (parse_position(op->name, &position)) {
+		get_changed_names(op, position);
 	} else if (strcmp(op->name, "holders") == 0) {
 		lock_holders(op->request, op_path(op), on_holders, op);
 	} else if (strcmp(op->name, "acl") == 0) {

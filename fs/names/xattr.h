@@ -9,6 +9,10 @@
  * be set, and user.zk.data removed: the data becomes null, and so a znode
  * without children becomes a directory. The names that the kernel and tools ask
  * for by themselves are answered without asking the server.
+ *
+ * user.zk.journal is the current position of fs/core/journal.h. user.zk.journal.POSITION of a
+ * directory has a line for each entry at or below which something may have changed since then, or
+ * fails with EOVERFLOW. zkrun relies on both, also that of another release.
  */
 void xattr_get(struct request *request, struct node *node, const char *name, size_t size);
 void xattr_set(struct request *request, struct node *node, const char *name, const void *value,

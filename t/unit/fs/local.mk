@@ -8,6 +8,7 @@ unit_tests += \
 	%D%/test-fs-content \
 	%D%/test-fs-holder \
 	%D%/test-fs-inject \
+	%D%/test-fs-journal \
 	%D%/test-fs-messages \
 	%D%/test-fs-name \
 	%D%/test-fs-node \
