@@ -8,7 +8,8 @@
 /*
  * A task sleeps here until its path may have changed. Events only wake it: the task then looks at
  * the path itself. Some changes raise no event, such as the commit of a local file that stays open,
- * so the sleep also ends after a pause, which grows while nothing happens.
+ * so the sleep also ends after a pause, which grows while nothing happens. Such a look is cheap: it
+ * resolves the path, and asks the mount what has changed below it (fingerprint.h).
  *
  * inotify does not keep a mount busy, as a descriptor of .zkfs/events would.
  */
@@ -19,7 +20,7 @@ struct changes {
 	struct watched_name *names; /* the components of the path */
 	size_t name_count;
 	size_t name_capacity;
-	size_t file_count;      /* in the watched tree; a larger tree gets longer pauses */
+	size_t file_count;      /* that each round examines; more files mean longer pauses */
 	unsigned removal_count; /* how often one of the names was removed */
 	bool lacks_watches;     /* a limit of inotify was reached */
 	msec_t pause_ms;

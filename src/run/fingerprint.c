@@ -1,22 +1,31 @@
 #include "src/run/fingerprint.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <linux/limits.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include "src/base/mem.h"
 #include "src/base/siphash.h"
+#include "src/run/directory.h"
 #include "src/run/proc.h"
 
-enum { DEPTH_MAX = 256 }; /* each level takes two descriptors */
+enum {
+	DEPTH_MAX = 256, /* each level takes a descriptor */
+	WALK_PAUSE_PER_FILE_MS = 1000,
+};
 
 struct scan {
 	struct changes *changes;
 	dev_t device;
+	uint64_t position;
 	int depth;
-	uint64_t sum; /* of the files' hashes, so that their order does not matter */
+	size_t examined_count;
 };
 
 /* The fingerprint hashes these fields of each file. */
@@ -28,47 +37,118 @@ struct version {
 	int64_t ctime[2]; /* if the zxids can't be read */
 };
 
-static int add_file(struct scan *scan, int fd, uint64_t place);
+static int examine(struct scan *scan, struct entry *entry, int fd, uint64_t place);
 
 static uint64_t hash(uint64_t seed, const void *data, size_t size)
 {
 	return siphash((const uint64_t[]){seed, 0}, data, size);
 }
 
-static int add_entry(struct scan *scan, int dir_fd, const char *name, uint64_t place)
+/* Returns 0 if the attribute can't be read. */
+static uint64_t read_number(int fd, const char *name)
 {
-	int fd = openat(dir_fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	int error = fd < 0 ? -errno : add_file(scan, fd, hash(place, name, strlen(name)));
+	char text[24] = "";
 
-	if (fd >= 0)
-		close(fd);
-	/* The removal of an entry changes its directory, and so causes another scan. */
-	return error == -ENOENT || error == -ESTALE || error == -EACCES ? 0 : error;
+	return getxattr(proc_path_of(fd).text, name, text, sizeof(text) - 1) < 0
+		       ? 0
+		       : strtoull(text, NULL, 10);
 }
 
-static int add_entries(struct scan *scan, int fd, uint64_t place)
+/* ---- directories ---- */
+
+/* Make the entries due that the journal names. False: the mount can't tell. */
+static bool mark_changed(const struct scan *scan, struct directory *directory, int fd)
 {
-	DIR *dir = opendir(proc_path_of(fd).text);
-	int error;
+	char *names = mem_alloc(XATTR_SIZE_MAX);
+	char attribute[64];
+	ssize_t size;
 
-	if (!dir)
-		return -errno;
-	error = ++scan->depth > DEPTH_MAX ? -ENAMETOOLONG : 0;
-	while (!error) {
-		const struct dirent *entry;
+	(void)snprintf(attribute, sizeof(attribute), "user.zk.journal.%" PRIu64, scan->position);
+	size = getxattr(proc_path_of(fd).text, attribute, names, XATTR_SIZE_MAX);
+	for (char *name = names, *end;
+	     size > 0 && (end = memchr(name, '\n', (size_t)(names + size - name)));
+	     name = end + 1) {
+		*end = '\0';
+		directory_mark(directory, name);
+	}
+	free(names);
+	return size >= 0;
+}
 
-		errno = 0;
-		entry = readdir(dir);
-		error = -errno;
-		if (!entry)
-			break;
-		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-			error = add_entry(scan, fd, entry->d_name, place);
+/* Another inode has other entries, and other permissions can show or hide all that is below. */
+static uint64_t identity_of(int fd, const struct stat *stat)
+{
+	const uint64_t fields[] = {stat->st_ino, stat->st_mode, stat->st_uid, stat->st_gid,
+				   read_number(fd, "user.zk.aversion")};
+
+	return hash(0, fields, sizeof(fields));
+}
+
+static int examine_entry(struct scan *scan, struct directory *directory, int dir_fd,
+			 struct entry *entry, uint64_t place)
+{
+	int fd = openat(dir_fd, entry->name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	int error = fd < 0 ? -errno : 0;
+
+	entry->hash = 0;
+	if (fd >= 0) {
+		error = examine(scan, entry, fd, hash(place, entry->name, strlen(entry->name)));
+		close(fd);
+	}
+	if (error != -ENOENT && error != -ESTALE && error != -EACCES)
+		return error;
+	/* The kernel may have had an outdated inode, so only a listing proves a removal. */
+	directory_drop(&entry->directory);
+	if (error != -EACCES)
+		directory->listed_hash = 0;
+	return 0;
+}
+
+static int examine_due_entries(struct scan *scan, struct directory *directory, int fd,
+			       uint64_t place)
+{
+	int error = ++scan->depth > DEPTH_MAX ? -ENAMETOOLONG : 0;
+
+	directory->has_due = false;
+	directory->sum = 0;
+	directory->file_count = directory->entry_count;
+	for (size_t i = 0; !error && i < directory->entry_count; i++) {
+		struct entry *entry = &directory->entries[i];
+
+		if (entry->is_due)
+			error = examine_entry(scan, directory, fd, entry, place);
+		directory->has_due |= entry->is_due;
+		directory->sum += entry->hash;
+		directory->file_count += entry->directory ? entry->directory->file_count : 0;
 	}
 	scan->depth--;
-	closedir(dir);
 	return error;
 }
+
+/* entry->hash is that of the directory alone, and gets those of its entries. */
+static int examine_directory(struct scan *scan, struct entry *entry, int fd,
+			     const struct stat *stat, uint64_t place)
+{
+	uint64_t identity = identity_of(fd, stat);
+	struct directory *directory = entry->directory;
+	int error = 0;
+
+	if (!directory || directory->identity != identity || !mark_changed(scan, directory, fd)) {
+		directory_drop(&entry->directory);
+		directory = entry->directory = mem_zalloc(sizeof(*directory));
+		directory->identity = identity;
+	}
+	if (directory->listed_hash != entry->hash)
+		error = directory_list(directory, fd);
+	directory->listed_hash = entry->hash;
+	if (!error && directory->has_due)
+		error = examine_due_entries(scan, directory, fd, place);
+	entry->hash += directory->sum;
+	entry->is_due = error || directory->has_due;
+	return error;
+}
+
+/* ---- files ---- */
 
 static int read_zxids(int fd, bool is_dir, struct version *version)
 {
@@ -81,7 +161,8 @@ static int read_zxids(int fd, bool is_dir, struct version *version)
 	return 0;
 }
 
-static int add_file(struct scan *scan, int fd, uint64_t place)
+/* The entry comes due and without a hash. It stays so if it is no znode, or after an error. */
+static int examine(struct scan *scan, struct entry *entry, int fd, uint64_t place)
 {
 	struct version version;
 	struct stat stat;
@@ -89,9 +170,11 @@ static int add_file(struct scan *scan, int fd, uint64_t place)
 
 	if (fstat(fd, &stat) < 0)
 		return -errno;
+	if (stat.st_dev != scan->device || !S_ISDIR(stat.st_mode))
+		directory_drop(&entry->directory);
 	if (stat.st_dev != scan->device)
 		return 0;
-	scan->changes->file_count++;
+	scan->examined_count++;
 	if (S_ISDIR(stat.st_mode))
 		changes_watch(scan->changes, fd, NULL);
 	version = (struct version){
@@ -106,16 +189,57 @@ static int add_file(struct scan *scan, int fd, uint64_t place)
 	} else if (error) {
 		return error;
 	}
-	scan->sum += hash(0, &version, sizeof(version));
-	return S_ISDIR(stat.st_mode) ? add_entries(scan, fd, place) : 0;
+	entry->hash = hash(0, &version, sizeof(version));
+	if (S_ISDIR(stat.st_mode))
+		return examine_directory(scan, entry, fd, &stat, place);
+	entry->is_due = false;
+	return 0;
 }
 
-int fingerprint_of(const struct target *target, struct changes *changes, uint64_t *ret_fingerprint)
-{
-	struct scan scan = {.changes = changes, .device = target->stat.st_dev};
-	int error = target->fd < 0 ? 0 : add_file(&scan, target->fd, target->link_times);
+/* ---- the whole tree ---- */
 
+static uint64_t origin_of(const struct target *target)
+{
+	const uint64_t fields[] = {(uint64_t)target->mount_id, target->link_times};
+
+	return hash(hash(0, fields, sizeof(fields)), target->connection,
+		    strlen(target->connection));
+}
+
+static bool must_walk(const struct fingerprint *fingerprint, const struct target *target)
+{
+	return !fingerprint->root || target->fd < 0 || target_is_stale(target) ||
+	       fingerprint->origin != origin_of(target) ||
+	       msec_monotonic() - fingerprint->walked_ms >=
+		       (msec_t)fingerprint->root->file_count * WALK_PAUSE_PER_FILE_MS;
+}
+
+int fingerprint_update(struct fingerprint *fingerprint, const struct target *target,
+		       struct changes *changes, uint64_t *ret_hash)
+{
+	struct scan scan = {changes, target->stat.st_dev, fingerprint->position, 0, 0};
+	struct entry root = {.directory = fingerprint->root, .is_due = true};
+	bool walks = must_walk(fingerprint, target);
+	int error = 0;
+
+	if (walks)
+		directory_drop(&root.directory);
+	if (target->fd >= 0) {
+		fingerprint->position = read_number(target->fd, "user.zk.journal");
+		error = examine(&scan, &root, target->fd, target->link_times);
+	}
+	if (error)
+		directory_drop(&root.directory);
+	if (walks)
+		fingerprint->walked_ms = msec_monotonic();
+	fingerprint->root = root.directory;
+	fingerprint->origin = origin_of(target);
+	/* A single walk does not mean that the next update is expensive too. */
+	changes->file_count = scan.examined_count < fingerprint->examined_count
+				      ? scan.examined_count
+				      : fingerprint->examined_count;
+	fingerprint->examined_count = scan.examined_count;
 	if (!error)
-		*ret_fingerprint = scan.sum;
+		*ret_hash = root.hash;
 	return error == -ENOENT ? -ESTALE : error;
 }

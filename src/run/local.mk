@@ -15,6 +15,7 @@ zkrun_SOURCES = \
 	%D%/changes.c %D%/changes.h \
 	%D%/command.c %D%/command.h \
 	%D%/descendants.c %D%/descendants.h \
+	%D%/directory.c %D%/directory.h \
 	%D%/fingerprint.c %D%/fingerprint.h \
 	%D%/front.c %D%/front.h \
 	%D%/hidden.c %D%/hidden.h \

@@ -59,7 +59,7 @@ static int check_mount(const struct walk *walk)
 	connection[size] = '\0';
 	walk->target->namespace = read_namespace(dir.text);
 	if (strcmp(connection, "none") == 0 ||
-	    (strcmp(connection, "stale") == 0 && walk->age != TARGET_STALE))
+	    (target_is_stale(walk->target) && walk->age != TARGET_STALE))
 		return -ETIMEDOUT;
 	return walk->age == TARGET_SYNCED ? sync_mount(dir.text) : 0;
 }
@@ -180,4 +180,9 @@ void target_release(struct target *target)
 {
 	replace_fd(&target->fd, -1);
 	replace_fd(&target->dir_fd, -1);
+}
+
+bool target_is_stale(const struct target *target)
+{
+	return strcmp(target->connection, "stale") == 0;
 }

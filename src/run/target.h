@@ -44,4 +44,7 @@ int target_find(const char *path, enum target_age age, struct changes *changes,
 		struct target *ret_target);
 void target_release(struct target *target);
 
+/* Whether a mount without a quorum has answered. */
+bool target_is_stale(const struct target *target);
+
 #endif

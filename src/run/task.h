@@ -1,6 +1,7 @@
 #ifndef RUN_TASK_H
 #define RUN_TASK_H
 
+#include "src/run/fingerprint.h"
 #include "src/run/message.h"
 #include "src/run/origin.h"
 #include "src/run/pace.h"
@@ -37,6 +38,7 @@ struct task {
 		bool is_valid; /* false: the command may have missed this state */
 		bool was_stale;
 	} last_run;
+	struct fingerprint fingerprint;
 	struct pace pace;
 	bool has_reported_wait;
 };

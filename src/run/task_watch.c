@@ -2,20 +2,14 @@
 #include <errno.h>
 #include <string.h>
 
-#include "src/run/fingerprint.h"
 #include "src/run/task.h"
-
-static bool is_stale(const struct target *target)
-{
-	return strcmp(target->connection, "stale") == 0;
-}
 
 static bool must_run(const struct task *task, uint64_t fingerprint)
 {
 	if (!task->last_run.is_valid || fingerprint != task->last_run.fingerprint)
 		return true;
 	/* Without a quorum, the command could not write, and could not read everything. */
-	if (task->last_run.was_stale && !is_stale(&task->target))
+	if (task->last_run.was_stale && !target_is_stale(&task->target))
 		return true;
 	/* The command may have seen a file that has come and gone. */
 	return fingerprint == 0 && task->changes.removal_count != task->last_run.removal_count;
@@ -34,7 +28,7 @@ static int run_command(struct task *task, uint64_t fingerprint)
 	int status, error;
 
 	note_state(task, fingerprint);
-	task->last_run.was_stale = is_stale(&task->target);
+	task->last_run.was_stale = target_is_stale(&task->target);
 	task_report(task, "running %s", program);
 	task_start_command(task);
 	status = task_await_message(task);
@@ -62,7 +56,8 @@ int task_watch(struct task *task)
 	int error = task_find(task, TARGET_STALE);
 
 	if (!error)
-		error = fingerprint_of(&task->target, &task->changes, &fingerprint);
+		error = fingerprint_update(&task->fingerprint, &task->target, &task->changes,
+					   &fingerprint);
 	if (error)
 		return error;
 	if (!task->has_started)

@@ -1,0 +1,191 @@
+#!/bin/sh
+test_description='zkrun watch examines only what has changed, and still finds what raises no event'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO,XATTR,ROOT
+. "$srcdir/t/lib/zkrun.sh"
+. "$srcdir/t/lib/releases.sh"
+use_release 1.2.0
+
+# The tree /t has 1,000 files, so no test lasts until its next periodic walk.
+
+script count <<\END
+echo >>"$ME/runs"
+END
+
+run_count () {
+	wc -l <a/runs
+}
+
+# watch_tree OPTIONS [PATH]: "a" watches that path of the new mount m, and has run once.
+watch_tree () {
+	watched=m/${2-t} && mount_for_now m "$1" "$(cat proxy/addr)" && spawn a watch "$watched" count &&
+	wait_for 30 'test -s a/runs'
+}
+
+# calls: how many requests the kernel has sent to m, roughly. A walk of /t takes over 1,000.
+calls () {
+	sed -n 's/^syscr: //p' "/proc/$(mount_pid m)/io"
+}
+
+requests () {
+	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
+}
+
+# sleeps: the task of "a" polls the three descriptors of changes_await.
+sleeps () {
+	find "/proc/$(reaper_of a)/task" -name syscall ! -path "*/task/$(reaper_of a)/*" \
+		-exec awk '$3 == "0x3"' {} + | grep .
+}
+
+# look: an event without a change makes "a" look at its path; waits for the end of that.
+look () {
+	look_io=/proc/$(reaper_of a)/io && wait_for 30 sleeps && look_reads=$(grep ^syscr "$look_io") &&
+	: >>"$watched/poke" && wait_for 30 "! grep -x '$look_reads' $look_io && sleeps"
+}
+
+# runs_after COMMAND...: a run follows. The runs that earlier changes have caused are over by then.
+runs_after () {
+	look && look && runs_before=$(run_count) &&
+	"$@" && wait_for 20 "test \$(run_count) -gt $runs_before"
+}
+
+# set_acl PATH PERMISSIONS: for everybody, by a client that is no mount.
+set_acl () {
+	zk run "$1" "$2" <<-\EOF
+	from kazoo.security import ACL, ANYONE_ID_UNSAFE
+	zk.set_acls(args[0], [ACL(int(args[1]), ANYONE_ID_UNSAFE)])
+	EOF
+}
+all=31 no_read=30
+
+test_expect_success 'a tree of 1,000 files' - <<\EOT
+	start_server && start_proxy proxy && mount_zkfs other posix && echo x >other/unrelated &&
+	zk run <<-\EOF
+	zk.create("/t", None)
+	zk.create("/t/poke", b"x")
+	for d in range(10):
+	    multi = zk.transaction()
+	    multi.create("/t/%d" % d)
+	    for f in range(100):
+	        multi.create("/t/%d/%d" % (d, f), b"value")
+	    multi.commit()
+	EOF
+EOT
+
+for options in posix posix,watch=nodes posix,noinotify
+do
+	test_expect_success "$options: neither a chmod elsewhere nor a change causes a walk" - <<-\EOT
+		watch_tree $options && look && chmod 600 other/unrelated &&
+		chmod 644 other/unrelated && sync m &&
+		calls=$(calls) && requests=$(requests) &&
+		runs_after zk set /t/3/4 new && test_equal 2 "$(run_count)" &&
+		echo "$(($(calls) - calls)) calls, $(($(requests) - requests)) requests" &&
+		test $(($(calls) - calls)) -lt 500 && test $(($(requests) - requests)) -lt 100
+	EOT
+done
+
+come_and_go () {
+	zk run <<-\EOF
+	multi = zk.transaction()
+	multi.create("/t/5/brief")
+	multi.delete("/t/5/brief")
+	multi.commit()
+	EOF
+}
+
+append_and_stay_open () {
+	exec 7>>"$1" && test_when_finished 'exec 7>&-' && echo more >&7
+}
+
+# reconnect: m gets a new connection, and "a" walks the tree.
+reconnect () {
+	calls=$(calls) && stop_proxy proxy && start_proxy proxy &&
+	wait_for 30 "test \$(calls) -gt $((calls + 1000))" && look
+}
+
+for options in posix watch=nodes
+do
+	test_expect_success "$options: each kind of change is found, and a walk finds no more" - <<-\EOT
+		mkdir -p other/t/new/deep && echo 1 >other/t/new/deep/f && watch_tree $options &&
+		runs_after append_and_stay_open m/t/1/1 && exec 7>&- &&
+		runs_after come_and_go &&
+		runs_after chmod 600 other/t/new/deep/f &&
+		runs_after zk set /t/2 'data of a directory' &&
+		runs_after zk set /t/2 'more data' &&
+		runs_after zk create /t/new/deep/f/.ephemeral 'in a former file' &&
+		runs_after zk set /t/new/deep/f/.ephemeral 'under an escaped name' &&
+		runs_after mv m/t/new m/t/moved &&
+		runs_after zk set /t/moved/deep/f/.ephemeral moved &&
+		runs_after zk rmr /t/moved &&
+		runs_after zk set /t/9/9 last &&
+		look && look && count=$(run_count) && reconnect && test_equal "$count" "$(run_count)"
+	EOT
+done
+
+test_expect_success 'a new file of this mount counts from its commit' - <<\EOT
+	watch_tree posix && exec 7>m/t/1/unborn && test_when_finished 'exec 7>&-' &&
+	runs_after zk set /t/1/2 new && runs_after sync m/t/1/unborn &&
+	runs_after zk set /t/1/unborn new
+EOT
+
+# Only servers that check no ACL for exists, such as 3.8.0, let the mount show such a file.
+test_expect_success 'an unreadable file is polled, without the rest of the tree' - <<\EOT
+	set_acl /t/4/4 $no_read && watch_tree posix && look && calls=$(calls) &&
+	if zk exists /t/4/4
+	then
+		runs_after zk set /t/4/4 secret && runs_after zk set /t/4/4 'another secret'
+	else
+		runs_after set_acl /t/4/4 $all
+	fi &&
+	test $(($(calls) - calls)) -lt 1000 && set_acl /t/4/4 $all
+EOT
+
+test_expect_success 'a setACL that the mount has learned of is found without a walk' - <<\EOT
+	chmod 755 other/t/6/6 && watch_tree posix &&
+	runs_after eval "set_acl /t/6/6 $all && sync m && stat m/t/6/6"
+EOT
+
+create_unreadable () {
+	zk run "$1" <<-\EOF
+	from kazoo.security import ACL, ANYONE_ID_UNSAFE
+	zk.create(args[0], acl=[ACL(30, ANYONE_ID_UNSAFE)])
+	EOF
+}
+
+test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
+	mkdir -p other/small/d && echo 1 | tee other/small/poke other/small/d/f &&
+	chmod 755 other/small/d/f &&
+	watch_tree posix,timeout=2,watch=nodes small &&
+	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
+EOT
+
+test_expect_success 'a change is found after the journal has dropped it' - <<\EOT
+	watch_tree posix && look && reaper=$(reaper_of a) &&
+	position=$(getfattr --only-values -n user.zk.journal m/t) &&
+	silence $reaper && test_when_finished "kill -s CONT $reaper" &&
+	zk set /t/7/7 early && sync m &&
+	test_equal 7 "$(getfattr --only-values -n user.zk.journal.$position m/t)" &&
+	zk run <<-\EOF &&
+	path = zk.create("/" + "n" * 10000)
+	for _ in range(120):
+	    zk.set(path, b"")
+	zk.delete(path)
+	EOF
+	sync m && test_fails_with 'too large' getfattr -n user.zk.journal.$position m/t &&
+	kill -s CONT $reaper && wait_for 20 'test $(run_count) = 2'
+EOT
+
+test_expect_success 'a change during a disconnection is found' - <<\EOT
+	watch_tree posix &&
+	runs_after eval 'stop_proxy proxy && zk set /t/8/8 missed && start_proxy proxy'
+EOT
+
+test_expect_success RELEASED 'a mount of 1.2.0, which has no journal, is polled' - <<\EOT
+	mkdir old old.zkfs && launch old.zkfs "$release_dir/zkfs" -f -o noinotify "$server_addr" old &&
+	test_when_finished 'umount old' && wait_for 20 'test -d old/t' &&
+	watched=old/t && spawn a watch $watched count && wait_for 30 'test -s a/runs' &&
+	runs_after zk set /t/0/0 new && runs_after zk set /t/0/1 new
+EOT
+
+test_done
