@@ -393,7 +393,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.gather = &whole->gather,
 	};
 	driver->disk->intake = true;
-	heap_trim_init(&driver->budget->trim);
+	heap_trim_init(&driver->budget->trim, MEMORY_HUGE_SIZE_MAX);
 	whole_of(driver)->due_ms = INT64_MAX;
 	driver->data_path = data_dir_databases(config->data_dir);
 	driver->log_path = data_dir_databases(config->data_log_dir);

@@ -2,9 +2,9 @@
 #define REPLICA_DRIVER_BUDGET_H
 
 #include "replica/driver/driver_impl.h"
-#include "replica/system/heap_trim.h"
 #include "replica/system/memory.h"
-#include "replica/system/memory_limit.h"
+#include "src/base/heap_trim.h"
+#include "src/base/memory_limit.h"
 
 /*
  * The driver measures the memory for the budget (server/budget.h), and applies the plan.

@@ -4,9 +4,9 @@
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 
-#include "replica/system/memory_limit.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/memory_limit.h"
 #include "src/base/number.h"
 
 enum { SHARE_INTERVAL_MS = 10 };

@@ -3,10 +3,8 @@ replica_system_libsystem_a_SOURCES = \
 	%D%/audit.c %D%/audit.h \
 	%D%/background.c %D%/background.h \
 	%D%/environment.c %D%/environment.h \
-	%D%/heap_trim.c %D%/heap_trim.h \
 	%D%/landlock.c %D%/landlock.h \
 	%D%/memory.c %D%/memory.h \
-	%D%/memory_limit.c %D%/memory_limit.h \
 	%D%/notify.c %D%/notify.h \
 	%D%/process.c %D%/process.h \
 	%D%/room.c %D%/room.h

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "replica/store/store.h"
-#include "replica/system/memory_limit.h"
+#include "src/base/memory_limit.h"
 
 enum {
 	/*

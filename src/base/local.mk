@@ -9,6 +9,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/endian.h \
 	%D%/error.c %D%/error.h \
 	%D%/heap.c %D%/heap.h \
+	%D%/heap_trim.c %D%/heap_trim.h \
 	%D%/inherited.c %D%/inherited.h \
 	%D%/list.h \
 	%D%/local_time.h \
@@ -18,6 +19,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/log_queue.c %D%/log_queue.h \
 	%D%/map.c %D%/map.h \
 	%D%/mem.c %D%/mem.h \
+	%D%/memory_limit.c %D%/memory_limit.h \
 	%D%/mistyped.c %D%/mistyped.h \
 	%D%/mount_table.c %D%/mount_table.h \
 	%D%/msec.h \

@@ -1,5 +1,5 @@
 /* The limit for clients follows the limits that the system sets for the process. */
-#include "replica/system/memory_limit.h"
+#include "src/base/memory_limit.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
-#ifndef REPLICA_SYSTEM_MEMORY_LIMIT_H
-#define REPLICA_SYSTEM_MEMORY_LIMIT_H
+#ifndef BASE_MEMORY_LIMIT_H
+#define BASE_MEMORY_LIMIT_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-#ifndef REPLICA_SYSTEM_HEAP_TRIM_H
-#define REPLICA_SYSTEM_HEAP_TRIM_H
+#ifndef BASE_HEAP_TRIM_H
+#define BASE_HEAP_TRIM_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,6 +15,7 @@
  */
 struct heap_trim {
 	char *heap_begin;
+	size_t huge_size;
 	size_t peak_size; /* of the data in use, since the last pass */
 	msec_t due_ms;    /* of the next slice; INT64_MAX: none is planned */
 	/* A pass briefly extends the heap. The owner sets this if a limit may forbid that. */
@@ -27,8 +28,8 @@ struct heap_trim {
 	bool is_running;
 };
 
-/* Call it before the heap has grown much. */
-void heap_trim_init(struct heap_trim *trim);
+/* Call it before the heap has grown much. Its first huge_size bytes should have huge pages. */
+void heap_trim_init(struct heap_trim *trim, size_t huge_size);
 void heap_trim_release(struct heap_trim *trim);
 
 /* Call it once a turn, and at due_ms. used_size is an estimate of the data in use, in bytes. */

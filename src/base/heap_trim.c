@@ -4,14 +4,13 @@
  * allocating them: it takes blocks, large ones first, until malloc has to extend the heap, and
  * discards the pages of each. Then it frees them all.
  */
-#include "replica/system/heap_trim.h"
+#include "src/base/heap_trim.h"
 
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "replica/system/memory.h"
 #include "src/base/mem.h"
 
 enum {
@@ -53,8 +52,8 @@ static void set_small_pages(struct heap_trim *trim, bool has_small_pages)
 {
 	char *end = heap_end();
 
-	if (!has_small_pages && end - trim->heap_begin > MEMORY_HUGE_SIZE_MAX)
-		end = trim->heap_begin + MEMORY_HUGE_SIZE_MAX;
+	if (!has_small_pages && end > trim->heap_begin + trim->huge_size)
+		end = trim->heap_begin + trim->huge_size;
 	advise(trim->heap_begin, end, has_small_pages ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
 	trim->has_small_pages = has_small_pages;
 }
@@ -145,9 +144,10 @@ void heap_trim_request(struct heap_trim *trim, msec_t now_ms)
 		trim->due_ms = msec_min(trim->due_ms, now_ms);
 }
 
-void heap_trim_init(struct heap_trim *trim)
+void heap_trim_init(struct heap_trim *trim, size_t huge_size)
 {
-	*trim = (struct heap_trim){.heap_begin = heap_end(), .due_ms = INT64_MAX};
+	*trim = (struct heap_trim){
+		.heap_begin = heap_end(), .huge_size = huge_size, .due_ms = INT64_MAX};
 }
 
 void heap_trim_release(struct heap_trim *trim)

@@ -1,4 +1,4 @@
-#include "replica/system/memory_limit.h"
+#include "src/base/memory_limit.h"
 
 #include <stdio.h>
 #include <stdlib.h>
