@@ -46,7 +46,7 @@ static void check_znode(const struct fs *fs, const struct znode *znode)
 {
 	if (znode->known & ZNODE_STAT)
 		check_known_parts(znode);
-	ASSERT(list_is_linked(&znode->lru));
+	ASSERT(list_is_linked(&znode->lru) || znode->use_count > 0);
 	/* A caller waits only for a question that is in flight. */
 	ASSERT(list_is_empty(&znode->waiting) || znode->asked);
 	ASSERT(znode->use_count >= length_of(&znode->formers) + znode->acl.is_asked);
@@ -58,6 +58,7 @@ static void check_znode(const struct fs *fs, const struct znode *znode)
 static void check_cache(const struct fs *fs)
 {
 	const struct znode_cache *cache = &fs->znodes;
+	size_t overhead = 0;
 	size_t size = 0;
 
 	map_for_each (&cache->by_path, at) {
@@ -67,9 +68,10 @@ static void check_cache(const struct fs *fs)
 		size += (znode->value ? znode->value->size : 0) +
 			bytes_size(znode->children.encoded) + bytes_size(znode->acl.list.encoded) +
 			listing_size(znode);
+		overhead += znode->overhead;
 	}
 	ASSERT(size == cache->size);
-	ASSERT(length_of(&cache->lru) == cache->by_path.count);
+	ASSERT(overhead == cache->overhead);
 	ASSERT(cache->arming_count <= ZNODE_ARMING_MAX);
 	ASSERT(!(cache->watched && cache->one_shot));
 }
@@ -81,7 +83,7 @@ static void check_node(const struct fs *fs, const struct node *node)
 	struct bytes path = bytes_of_text(node->path);
 
 	/* Nothing would ever free a node without references. */
-	ASSERT(node->lookup_count > 0 || node->hold_count > 0);
+	ASSERT(node_is_live(node) || node->hold_count > 0 || list_is_linked(&node->slot.age));
 	ASSERT(node->hold_count >= node->locked_dir + node->locked_inode + node->running_count +
 					   length_of(&node->unborn) + (node->file != NULL));
 	ASSERT(node->nodeid < fs->nodes.nodeid_next);
@@ -90,7 +92,8 @@ static void check_node(const struct fs *fs, const struct node *node)
 	ASSERT(!node->file || node->file->node == node);
 	ASSERT(!node->former_of || node->is_former);
 	ASSERT((node->former_of != NULL) == list_is_linked(&node->former_link));
-	ASSERT(!node->attached || node_of_key(fs, node->kind, path, &node->mode) == node);
+	ASSERT(!node->attached ||
+	       map_find(&fs->nodes.by_key, bytes_of_text(node->key)) == &node->slot.by_key);
 	ASSERT((node->znode != NULL) == (node->attached && node_has_znode(node)));
 	ASSERT(!node->znode || node->znode == znode_peek(fs, path));
 	ASSERT(!node->znode || node->znode->use_count > 0);
@@ -100,15 +103,22 @@ static void check_nodes(const struct fs *fs)
 {
 	const struct node *root = node_find(fs, FUSE_ROOT_ID);
 	size_t attached_count = 0;
+	size_t child_count = 0;
 	size_t lock_count = 0;
 
 	map_for_each (&fs->nodes.by_id, at) {
-		const struct node *node = map_item(at, struct node, by_id);
+		const struct node_slot *slot = node_slot_at(at);
+		const struct node *node = slot->is_bare ? NULL : list_item(slot, struct node, slot);
 
+		attached_count += !node || node->attached;
+		child_count += slot->child_count;
+		if (!node)
+			continue;
 		check_node(fs, node);
-		attached_count += node->attached;
 		lock_count += node->locked_dir + node->locked_inode;
 	}
+	ASSERT(child_count < attached_count);
+	ASSERT(length_of(&fs->nodes.recent) == fs->nodes.recent_count);
 	/* The notifier would skip a directory for ever whose lock no request accounts for. */
 	list_for_each (&fs->requests, at) {
 		const struct request *request = list_item(at, struct request, link);

@@ -13,6 +13,7 @@ fs_libfs_a_SOURCES = \
 	%D%/failover.c %D%/failover.h \
 	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \
+	%D%/memory.c %D%/memory.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h \
 	%D%/mount_flags.c %D%/mount_flags.h \

@@ -23,6 +23,7 @@
 #include "fs/kernel.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
+#include "fs/memory.h"
 #include "fs/mount_flags.h"
 #include "fs/mountpoint.h"
 #include "fs/names/dir.h"
@@ -69,6 +70,7 @@ struct mount {
 	struct stale *stale;          /* NULL without the option */
 	struct home *home;
 	struct failover *failover;
+	struct memory *memory;
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
@@ -570,6 +572,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	if (fs->root_is_missing || fs->root_is_link)
 		buf_append_text(buf, "root_missing yes\n");
 	stale_print_status(mount->stale, buf);
+	memory_print_status(mount->memory, buf);
 	if (!mount->replica)
 		return;
 	replica_print_status(mount->replica, buf);
@@ -695,6 +698,7 @@ static void init_fs(struct mount *mount)
 	fs->inject = inject_new(fs);
 	fs->virtual = virtual_new(fs);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
+	mount->memory = memory_new(fs);
 	mount->check = check_new(fs);
 	authenticate(fs);
 	client_want_offer(fs->client);
@@ -735,6 +739,7 @@ static void release(struct mount *mount)
 	struct fs *fs = &mount->fs;
 
 	end_requests(mount);
+	memory_free(mount->memory);
 	check_free(mount->check);
 	if (mount->has_fuse_poll)
 		close_handle((uv_handle_t *)&mount->fuse_poll);

@@ -100,24 +100,16 @@ static void op_lookup(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 		namespace_lookup(begin_in_dir(fuse, dir), dir, name);
 }
 
-static void forget(struct fs *fs, fuse_ino_t nodeid, uint64_t count)
-{
-	struct node *node = node_find(fs, nodeid);
-
-	if (node)
-		node_forget(fs, node, count);
-}
-
 static void op_forget(fuse_req_t fuse, fuse_ino_t nodeid, uint64_t count)
 {
-	forget(fs_of(fuse), nodeid, count);
+	node_forget_id(fs_of(fuse), nodeid, count);
 	fuse_reply_none(fuse);
 }
 
 static void op_forget_multi(fuse_req_t fuse, size_t count, struct fuse_forget_data *forgets)
 {
 	for (size_t i = 0; i < count; i++)
-		forget(fs_of(fuse), forgets[i].ino, forgets[i].nlookup);
+		node_forget_id(fs_of(fuse), forgets[i].ino, forgets[i].nlookup);
 	fuse_reply_none(fuse);
 }
 

@@ -20,6 +20,8 @@ enum {
 	PENDING_MAX = 2 * ZK_CLIENT_FLIGHT_MAX, /* with more requests waiting, no pass begins */
 	VALUE_STEPS = 64,
 	LOOKUP_DIRS = 32,
+	/* A window takes at most this share of the cache, or it would be evicted before its use. */
+	CACHE_SHARE = 4,
 	/* A value that a lookup fetches counts as its size plus the cost of a request. */
 	UNUSED_SIZE_MAX = 64 << 10,
 	REQUEST_COST = 4 << 10,
@@ -116,7 +118,8 @@ static void visit(struct pass *pass, struct bytes path)
 
 static bool is_full(const struct pass *pass)
 {
-	return pass->left == 0 || pass->size >= AHEAD_WINDOW_SIZE_MAX;
+	return pass->left == 0 || pass->size >= AHEAD_WINDOW_SIZE_MAX ||
+	       pass->size >= pass->fs->znodes.cost_max / CACHE_SHARE;
 }
 
 /* The list may be outdated: it is only a hint. */
@@ -214,6 +217,9 @@ static void miss(struct fs *fs, struct bytes path)
 		return;
 	}
 	ahead->window = ahead->credit;
+	if (ahead->window > fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode))
+		ahead->window =
+			(unsigned)(fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode));
 	ahead->credit /= 2;
 	ahead->pass_count = 0;
 	run_pass(fs);

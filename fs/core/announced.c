@@ -57,6 +57,17 @@ void announced_free(struct announced *announced)
 	free(announced);
 }
 
+size_t announced_cost(const struct announced *announced)
+{
+	enum { NAME_SIZE = 24 };
+
+	if (!announced)
+		return 0;
+	return mem_cost(sizeof(*announced)) +
+	       announced->names.count *
+		       (mem_cost(sizeof(struct name) + NAME_SIZE) + MAP_BUCKET_COST);
+}
+
 void announced_add(struct announced *announced, struct bytes name)
 {
 	if (announced->has_names)

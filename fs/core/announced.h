@@ -26,6 +26,8 @@ struct announced {
 
 struct announced *announced_new(const struct zk_stat *stat);
 void announced_free(struct announced *announced); /* NULL is fine */
+/* An estimate of its memory, which takes all names to be short; 0 for NULL. */
+size_t announced_cost(const struct announced *announced);
 
 /* Add or remove a name that has been told. Idempotent; nothing happens before the first list. */
 void announced_add(struct announced *announced, struct bytes name);

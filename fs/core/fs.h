@@ -66,7 +66,8 @@
  *
  * These terms are the mount's own:
  *
- *	live       of a node: the kernel holds it, so an inotify watch can be on it
+ *	live       of a node: the kernel holds it or one below it, so an inotify watch can be there
+ *	bare       of a node: nobody has used it lately, so it is kept in a small form
  *	former     of a detached node: a mv elsewhere has replaced its file, in the same znode
  *	shown      as users see it: a shown name, a znode shown as a directory
  *	mode directory   .ephemeral, .sequential, ...: what is created in it is of that mode
@@ -93,6 +94,7 @@
  *	secure       TLS and SASL towards the servers
  *	mount        the life of a mount, from the session to the umount
  *	ending       how it ends its session
+ *	memory       keeps it within the option cache=
  *	check        its invariants, for tests
  *	chroot       whether its root can be mounted
  *	stale        reads without a quorum
@@ -174,6 +176,9 @@
  *	access       whether this session may write to a znode
  *
  *	node         the inodes that the kernel holds
+ *	node_age.c      makes unused ones idle, and has the kernel forget them
+ *	node_bare.c     the small form of an idle one
+ *	node_impl.h     what those three share
  *	node_znode.c    the node that stands for a znode
  *	znode        the cache of znodes: what is known to be true now
  *	znode_ask.c     how it asks the server

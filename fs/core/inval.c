@@ -1,8 +1,10 @@
 #include "fs/core/inval.h"
 
+#include <linux/fuse.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/uio.h>
 
 #include "fs/core/fs.h"
 #include "src/base/assert.h"
@@ -29,6 +31,7 @@ struct inval {
 	uint64_t done_count;
 	bool stopping;
 	bool is_calling;
+	bool can_prune;
 };
 
 static void job_free(struct job *job)
@@ -75,11 +78,28 @@ static void *run(void *data)
 	return NULL;
 }
 
+/* libfuse has this call from 3.18 on. A kernel without it answers EINVAL. */
+static bool prune(struct fuse_session *fuse, const uint64_t *nodeids, size_t count)
+{
+	enum { NOTIFY_PRUNE = 9 };
+	struct {
+		struct fuse_out_header header;
+		uint32_t count;
+		uint32_t unused[3];
+	} head = {.header.error = NOTIFY_PRUNE, .count = (uint32_t)count};
+	const struct iovec parts[] = {{&head, sizeof(head)},
+				      {(void *)nodeids, count * sizeof(*nodeids)}};
+
+	head.header.len = (uint32_t)(parts[0].iov_len + parts[1].iov_len);
+	return writev(fuse_session_fd(fuse), parts, 2) > 0;
+}
+
 struct inval *inval_new(struct fs *fs)
 {
 	struct inval *inval = mem_zalloc(sizeof(*inval));
 
 	inval->fuse = fs->fuse;
+	inval->can_prune = prune(fs->fuse, NULL, 0);
 	list_init(&inval->jobs);
 	pthread_mutex_init(&inval->mutex, NULL);
 	pthread_cond_init(&inval->changed, NULL);
@@ -130,15 +150,33 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 		(void)inval_attrs(fs, nodeid);
 }
 
+bool inval_cached(struct fs *fs, struct node *node)
+{
+	node->cached_until_ms = 0;
+	if (list_is_linked(&node->cached_link) && !inval_attrs(fs, node->nodeid) &&
+	    node->lookup_count > 0)
+		return false;
+	list_remove(&node->cached_link);
+	return true;
+}
+
 void inval_all_inodes(struct fs *fs)
 {
-	list_for_each_safe (&fs->nodes.cached, at) {
-		struct node *node = list_item(at, struct node, cached_link);
+	/* A node that stays in the list is invalidated again by its next change. */
+	list_for_each_safe (&fs->nodes.cached, at)
+		(void)inval_cached(fs, list_item(at, struct node, cached_link));
+}
 
-		node->cached_until_ms = 0;
-		if (inval_attrs(fs, node->nodeid))
-			list_remove(at);
-	}
+bool inval_can_prune(const struct fs *fs)
+{
+	return fs->inval && fs->inval->can_prune;
+}
+
+void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count)
+{
+	/* After a failure, the kernel keeps the inodes until it needs their memory. */
+	if (inval_can_prune(fs))
+		(void)prune(fs->fuse, nodeids, count);
 }
 
 void inval_pages(struct fs *fs, uint64_t nodeid)

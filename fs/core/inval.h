@@ -2,11 +2,13 @@
 #define FS_INVAL_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"
 
 struct fs;
+struct node;
 
 /*
  * Invalidation: telling the kernel to forget what it has cached.
@@ -31,6 +33,8 @@ void inval_free(struct inval *inval);
  */
 void inval_inode(struct fs *fs, uint64_t nodeid);
 void inval_all_inodes(struct fs *fs);
+/* The same for one of them. False: the kernel has yet to take a reply with its attributes. */
+bool inval_cached(struct fs *fs, struct node *node);
 /*
  * These two wait for locked pages, and run on the loop: call them only for an inode
  * that can have no READ in flight. inval_size makes the kernel's size at least that
@@ -40,6 +44,16 @@ void inval_pages(struct fs *fs, uint64_t nodeid);
 void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value);
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown);
+
+/*
+ * Ask the kernel to forget these inodes (FUSE_NOTIFY_PRUNE, Linux 6.18). It drops only names that
+ * nothing refers to, as it does when memory is short, and waits for no lock of a caller. So it spares
+ * open files, working directories, mounts and the directories above those. A watched inode loses its
+ * name, but stays.
+ */
+enum { INVAL_PRUNE_COUNT_MAX = 512 };
+void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count);
+bool inval_can_prune(const struct fs *fs);
 
 /* The number of names that have been queued, and the number that the thread is done with. */
 uint64_t inval_queued_count(const struct fs *fs);

@@ -13,6 +13,9 @@ fs_libfs_a_SOURCES += \
 	%D%/listing.c %D%/listing.h \
 	%D%/name.c %D%/name.h \
 	%D%/node.c %D%/node.h \
+	%D%/node_age.c \
+	%D%/node_bare.c \
+	%D%/node_impl.h \
 	%D%/node_znode.c \
 	%D%/operands.c %D%/operands.h \
 	%D%/options.c %D%/options.h \

@@ -1,4 +1,4 @@
-#include "fs/core/node.h"
+#include "fs/core/node_impl.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,11 +54,63 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 	return NULL;
 }
 
-static struct node *find_key(const struct fs *fs, struct bytes key)
+static struct node_slot *slot_of_key(const struct fs *fs, struct bytes key)
 {
 	struct map_entry *found = map_find(&fs->nodes.by_key, key);
 
-	return found ? map_item(found, struct node, by_key) : NULL;
+	return found ? map_item(found, struct node_slot, by_key) : NULL;
+}
+
+static struct node_slot *slot_of_id(const struct fs *fs, uint64_t nodeid)
+{
+	struct map_entry *found = map_find(&fs->nodes.by_id, bytes_of(&nodeid, sizeof(nodeid)));
+
+	return found ? node_slot_at(found) : NULL;
+}
+
+struct bytes node_slot_path(const struct node_slot *slot)
+{
+	return slot->is_bare ? map_entry_key(&slot->by_key)
+			     : bytes_of_text(node_of_full_slot(slot)->path);
+}
+
+void node_leave_age(struct fs *fs, struct node *node)
+{
+	fs->nodes.recent_count -= node->slot.is_recent;
+	node->slot.is_recent = false;
+	list_remove(&node->slot.age);
+}
+
+static bool is_referenced(const struct node *node)
+{
+	return node->lookup_count > 0 || node->hold_count > 0 || node->slot.child_count > 0;
+}
+
+void node_note_use(struct fs *fs, struct node *node)
+{
+	node_leave_age(fs, node);
+	node->slot.is_recent = is_referenced(node);
+	fs->nodes.recent_count += node->slot.is_recent;
+	list_append(node->slot.is_recent ? &fs->nodes.recent : &fs->nodes.abandoned,
+		    &node->slot.age);
+}
+
+struct node *node_of_slot(const struct fs *fs, struct node_slot *slot)
+{
+	/* The age and the form of a node are no part of the table's content. */
+	struct fs *aging = (struct fs *)fs;
+	struct node *node;
+
+	if (!slot)
+		return NULL;
+	node = slot->is_bare ? node_restore(aging, slot) : node_of_full_slot(slot);
+	node_note_use(aging, node);
+	return node;
+}
+
+static struct node *find_key(const struct fs *fs, struct bytes key)
+{
+	return node_of_slot(fs, slot_of_key(fs, key));
 }
 
 /* The attached node that a node of this kind would replace, or NULL. */
@@ -80,8 +132,31 @@ void node_leave_formers(struct fs *fs, struct node *node)
 	node->former_of = NULL;
 }
 
-static void node_release(struct fs *fs, struct node *node)
+/* The key is about as long as the path. */
+static size_t node_cost(const struct node *node)
 {
+	return mem_cost(sizeof(*node)) + 2 * (mem_cost(strlen(node->path) + 1) + MAP_BUCKET_COST);
+}
+
+struct node *node_alloc(struct fs *fs, struct bytes path)
+{
+	struct node *node = mem_zalloc(sizeof(*node));
+
+	list_init(&node->slot.age);
+	list_init(&node->unborn);
+	list_init(&node->detached_link);
+	list_init(&node->cached_link);
+	list_init(&node->retype_link);
+	list_init(&node->former_link);
+	node->path = bytes_dup(path);
+	fs->nodes.size += node_cost(node);
+	return node;
+}
+
+void node_free(struct fs *fs, struct node *node)
+{
+	fs->nodes.size -= node_cost(node);
+	node_leave_age(fs, node);
 	node_leave_formers(fs, node);
 	list_remove(&node->cached_link);
 	list_remove(&node->retype_link);
@@ -92,21 +167,47 @@ static void node_release(struct fs *fs, struct node *node)
 	free(node);
 }
 
+/* D/.data and the mode directories have the path of their parent D. */
+static struct node_slot *find_parent(const struct fs *fs, const struct node *node)
+{
+	struct bytes path = bytes_of_text(node->path);
+
+	if (node->kind == NODE_DATA || node->kind == NODE_MODE)
+		return slot_of_key(fs, path);
+	return fs_is_root(fs, path) ? NULL : slot_of_key(fs, zk_path_parent(path));
+}
+
+/* The caller may still use the parent, so node_table_age frees it if nothing else keeps it. */
+void node_leave_parent(struct fs *fs, uint64_t parent_nodeid)
+{
+	struct node_slot *parent = slot_of_id(fs, parent_nodeid);
+
+	if (!parent || --parent->child_count > 0)
+		return;
+	if (!parent->is_bare) {
+		node_note_use(fs, node_of_full_slot(parent));
+	} else if (!node_bare_is_looked_up(parent)) {
+		list_remove(&parent->age);
+		list_append(&fs->nodes.abandoned, &parent->age);
+	}
+}
+
 /* Attach a node under its path. */
 static void attach(struct fs *fs, struct node *node)
 {
 	struct bytes path = bytes_of_text(node->path);
-	const struct node *parent =
-		fs_is_root(fs, path) ? NULL : find_key(fs, zk_path_parent(path));
+	struct node_slot *parent = find_parent(fs, node);
 
-	node->parent_nodeid = parent ? parent->nodeid : 0;
+	node->parent_nodeid = parent ? node_slot_id(parent) : 0;
+	if (parent)
+		parent->child_count++;
 	node->key = make_key(node->kind, path, &node->mode);
 	node->attached = true;
 	node->is_removed = false;
 	list_remove(&node->detached_link);
 	if (node_has_znode(node))
 		node->znode = znode_use(fs, path);
-	map_insert(&fs->nodes.by_key, &node->by_key, bytes_of_text(node->key));
+	map_insert(&fs->nodes.by_key, &node->slot.by_key, bytes_of_text(node->key));
 }
 
 static void detach(struct fs *fs, struct node *node)
@@ -116,7 +217,8 @@ static void detach(struct fs *fs, struct node *node)
 	node->attached = false;
 	if (node->lookup_count > 0)
 		list_append(&fs->nodes.detached, &node->detached_link);
-	map_remove(&fs->nodes.by_key, &node->by_key);
+	map_remove(&fs->nodes.by_key, &node->slot.by_key);
+	node_leave_parent(fs, node->parent_nodeid);
 	if (node->znode)
 		znode_unuse(fs, node->znode);
 	node->znode = NULL;
@@ -131,7 +233,7 @@ void node_detach(struct fs *fs, struct node *node)
 static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind kind,
 				  struct bytes path, const struct create_mode *mode, zxid_t czxid)
 {
-	struct node *node = mem_zalloc(sizeof(*node));
+	struct node *node = node_alloc(fs, path);
 
 	node->nodeid = nodeid;
 	node->kind = kind;
@@ -143,13 +245,8 @@ static struct node *make_detached(struct fs *fs, uint64_t nodeid, enum node_kind
 		node->ino = node_ino(kind, path, (zxid_t)nodeid);
 	else
 		node->ino = node_ino(kind, path, czxid);
-	list_init(&node->unborn);
-	list_init(&node->detached_link);
-	list_init(&node->cached_link);
-	list_init(&node->retype_link);
-	list_init(&node->former_link);
-	node->path = bytes_dup(path);
-	map_insert(&fs->nodes.by_id, &node->by_id, bytes_of(&node->nodeid, sizeof(node->nodeid)));
+	map_insert(&fs->nodes.by_id, &node->slot.by_id,
+		   bytes_of(&node->nodeid, sizeof(node->nodeid)));
 	return node;
 }
 
@@ -178,8 +275,11 @@ struct node *node_new_detached(struct fs *fs, enum node_kind kind, struct bytes 
 
 void node_table_init(struct fs *fs)
 {
-	map_init(&fs->nodes.by_id);
+	map_init_for_ids(&fs->nodes.by_id);
 	map_init(&fs->nodes.by_key);
+	list_init(&fs->nodes.recent);
+	list_init(&fs->nodes.idle);
+	list_init(&fs->nodes.abandoned);
 	list_init(&fs->nodes.cached);
 	list_init(&fs->nodes.detached);
 	list_init(&fs->nodes.changed);
@@ -188,24 +288,31 @@ void node_table_init(struct fs *fs)
 	node_hold(make_node(fs, FUSE_ROOT_ID, NODE_DIR, bytes_of_text(fs->root_path), NULL, 0));
 }
 
+static void remove_node(struct fs *fs, struct node *node)
+{
+	detach(fs, node);
+	map_remove(&fs->nodes.by_id, &node->slot.by_id);
+	node_free(fs, node);
+}
+
 void node_table_release(struct fs *fs)
 {
 	map_for_each (&fs->nodes.by_id, at) {
-		struct node *node = map_item(at, struct node, by_id);
+		struct node_slot *slot = node_slot_at(at);
 
-		detach(fs, node);
-		map_remove(&fs->nodes.by_id, &node->by_id);
-		node_release(fs, node);
+		if (slot->is_bare)
+			node_free_bare(fs, slot);
+		else
+			remove_node(fs, node_of_full_slot(slot));
 	}
+	ASSERT(fs->nodes.size == 0);
 	map_release(&fs->nodes.by_key);
 	map_release(&fs->nodes.by_id);
 }
 
 struct node *node_find(const struct fs *fs, uint64_t nodeid)
 {
-	struct map_entry *found = map_find(&fs->nodes.by_id, bytes_of(&nodeid, sizeof(nodeid)));
-
-	return found ? map_item(found, struct node, by_id) : NULL;
+	return node_of_slot(fs, slot_of_id(fs, nodeid));
 }
 
 struct node *node_of_key(const struct fs *fs, enum node_kind kind, struct bytes path,
@@ -260,6 +367,7 @@ void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid
 	if (other && other != node)
 		node_detach(fs, other);
 	node_detach(fs, node);
+	fs->nodes.size -= node_cost(node);
 	free(node->path);
 	free(node->key);
 	node->move_count++;
@@ -267,6 +375,7 @@ void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid
 	if (node->kind == NODE_FILE || node->kind == NODE_DIR || node->czxid)
 		node->czxid = czxid;
 	node->path = new_path;
+	fs->nodes.size += node_cost(node);
 	attach(fs, node);
 }
 
@@ -274,12 +383,13 @@ void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid
 
 static void free_unreferenced(struct fs *fs, struct node *node)
 {
-	if (node->lookup_count > 0 || node->hold_count > 0)
+	if (is_referenced(node)) {
+		node_note_use(fs, node);
 		return;
+	}
 	ASSERT(!node->file && list_is_empty(&node->unborn));
-	node_detach(fs, node);
-	map_remove(&fs->nodes.by_id, &node->by_id);
-	node_release(fs, node);
+	ASSERT(!node_is_root(node));
+	remove_node(fs, node);
 }
 
 void node_hold(struct node *node)
@@ -302,6 +412,16 @@ void node_forget(struct fs *fs, struct node *node, uint64_t lookup_count)
 		return;
 	node->lookup_count -= lookup_count;
 	free_unreferenced(fs, node);
+}
+
+void node_forget_id(struct fs *fs, uint64_t nodeid, uint64_t lookup_count)
+{
+	struct node_slot *slot = slot_of_id(fs, nodeid);
+
+	if (slot && slot->is_bare)
+		node_forget_bare(fs, slot, lookup_count);
+	else if (slot)
+		node_forget(fs, node_of_full_slot(slot), lookup_count);
 }
 
 /* ---- attributes ---- */
@@ -344,7 +464,7 @@ bool node_is_root(const struct node *node)
 
 bool node_is_live(const struct node *node)
 {
-	return node->lookup_count > 0 || node_is_root(node);
+	return node->lookup_count > 0 || node->slot.child_count > 0 || node_is_root(node);
 }
 
 /* Path and czxid together identify a znode: a multi creates many with one czxid. */

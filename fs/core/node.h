@@ -24,7 +24,7 @@ struct value;
 /*
  * Nodes: the inodes of this mount that the kernel holds. A node lives from the
  * reply that first names it until the kernel has forgotten it as often as it was
- * named (FORGET), and while it is held (node_hold).
+ * named (FORGET), while it is held (node_hold), and while it has attached children.
  *
  *  1. Nodeids come from a counter and are never used twice; 1 is the root.
  *  2. At most one attached node stands for a path and kind; a lookup gives that node,
@@ -37,6 +37,15 @@ struct value;
  *     fs/names/gone.h says what operations on it return.
  *  5. The root is never detached and has no czxid. It stands for any znode at its path, and
  *     keeps its last attributes while there is none.
+ *  6. An attached node keeps the node of its directory. An inotify watch pins only its own inode in
+ *     the kernel, but the notifier needs all directories on the way to it.
+ *  7. A node that is not held may move in memory between two turns of the loop, as it ages:
+ *
+ *	recent --- node_table_age ---> idle --- node_table_prune ---> left to the kernel
+ *	   ^--------------- any search that finds it ------------------------'
+ *
+ *     A file or directory that is not recent is usually bare (node_bare.c), which takes a third of
+ *     the memory. A search returns the full node.
  */
 enum node_kind {
 	NODE_FILE,    /* a znode shown as a regular file, or as a symbolic link */
@@ -77,9 +86,18 @@ struct file_ops {
 	bool (*replaced)(struct node *node, zxid_t zxid);
 };
 
-struct node {
+/* What the table has of a node, whether that is full or bare. */
+struct node_slot {
 	struct map_entry by_id;
 	struct map_entry by_key; /* in the table only while attached */
+	struct list age;         /* in node_table.recent, idle or abandoned; or in none */
+	uint32_t child_count;    /* of attached nodes that have it as their parent */
+	bool is_recent;
+	bool is_bare;
+};
+
+struct node {
+	struct node_slot slot;
 	uint64_t nodeid;
 	uint64_t parent_nodeid; /* of its directory when it was attached last; or 0 */
 	uint64_t lookup_count;  /* references that the kernel holds */
@@ -135,12 +153,17 @@ struct node {
 };
 
 struct node_table {
-	struct map by_id;
+	struct map by_id; /* this and the next: struct node_slot */
 	struct map by_key;
-	struct list cached;   /* the nodes whose attributes the kernel may have cached */
-	struct list detached; /* the live nodes that were detached since the last sync */
-	struct list changed;  /* the nodes whose type a reported change may have outdated */
-	struct list to_check; /* those of them that a sync waits for */
+	size_t size;        /* of all nodes in the heap */
+	struct list recent; /* the least recently used first */
+	size_t recent_count;
+	struct list idle;
+	struct list abandoned; /* the directories whose last child has left */
+	struct list cached;    /* the nodes whose attributes the kernel may have cached */
+	struct list detached;  /* the live nodes that were detached since the last sync */
+	struct list changed;   /* the nodes whose type a reported change may have outdated */
+	struct list to_check;  /* those of them that a sync waits for */
 	uint64_t nodeid_next;
 };
 
@@ -148,6 +171,30 @@ struct node_table {
 void node_table_init(struct fs *fs);
 /* Free all nodes, at the end of the mount, whatever references there are. */
 void node_table_release(struct fs *fs);
+
+/* ---- node_age.c: each call does one slice of the work, and true asks for another ---- */
+
+enum { NODE_SLICE_COUNT = 1024 };
+/* Free the abandoned nodes, and make the oldest recent ones idle. */
+bool node_table_age(struct fs *fs, size_t recent_count_max);
+/* Ask the kernel to forget the oldest idle nodes. */
+bool node_table_prune(struct fs *fs);
+
+/* ---- node.c ---- */
+
+/* For walks through node_table.by_id. Only node_of_slot restores a bare node. */
+static inline struct node_slot *node_slot_at(const struct map_entry *by_id)
+{
+	return map_item(by_id, struct node_slot, by_id);
+}
+
+static inline uint64_t node_slot_id(const struct node_slot *slot)
+{
+	return *(const uint64_t *)slot->by_id.key;
+}
+
+struct bytes node_slot_path(const struct node_slot *slot);
+struct node *node_of_slot(const struct fs *fs, struct node_slot *slot);
 
 /* The node of a nodeid; NULL is a fault of the kernel's or of zkfs: answer ESTALE. */
 struct node *node_find(const struct fs *fs, uint64_t nodeid);
@@ -194,6 +241,8 @@ void node_drop_old_names(struct fs *fs);
 void node_hold(struct node *node);
 void node_drop(struct fs *fs, struct node *node);
 void node_forget(struct fs *fs, struct node *node, uint64_t lookup_count);
+/* The same without restoring a bare node. An unknown nodeid is ignored. */
+void node_forget_id(struct fs *fs, uint64_t nodeid, uint64_t lookup_count);
 
 /* Detach a node. It stays until the kernel has forgotten it. Idempotent. */
 void node_detach(struct fs *fs, struct node *node);
@@ -242,7 +291,7 @@ uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid);
 /* The same for the file or directory that a znode is shown as. */
 uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t czxid);
 
-/* Whether the kernel holds the node, so that an inotify watch or a cached name can be on it. */
+/* Whether the kernel holds the node or one below it, so that an inotify watch can be there. */
 bool node_is_live(const struct node *node);
 
 /*

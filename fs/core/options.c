@@ -14,8 +14,10 @@
 #include "fs/core/operands.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/memory_limit.h"
 #include "src/base/mistyped.h"
 #include "src/base/needs.h"
+#include "src/base/number.h"
 #include "src/base/text.h"
 #include "src/base/workdir.h"
 #include "src/client/auth_file.h"
@@ -84,6 +86,8 @@ static const char usage[] =
 	"  principal=NAME         the servers' principal (default zookeeper/HOST)\n"
 	"\n"
 	"Other mount options:\n"
+	"  cache=SIZE             memory for cached znodes and inodes, e.g. 64m\n"
+	"                         (default 240m, or less if memory is limited)\n"
 	"  history.retain=TIME    how long a private server keeps old values, e.g. 2h\n"
 	"                         (default 1d; 0 turns history off)\n"
 	"  loglevel=LEVEL         error, warn, info (default) or debug\n"
@@ -261,6 +265,38 @@ static bool set_jute_maxbuffer(struct fs_options *options, const char *value)
 	return true;
 }
 
+#define CACHE_SIZE_MIN INT64_C(16384)
+#define CACHE_SIZE_MAX (INT64_C(1) << 40)
+
+/* The form is that of size= for tmpfs. */
+static bool set_cache(struct fs_options *options, const char *value)
+{
+	static const char units[] = "kKmMgG";
+	const char *unit;
+	int64_t number;
+	char *end;
+	int shift;
+
+	if (!value || *value < '0' || *value > '9')
+		return false;
+	number = strtoll(value, &end, 10);
+	unit = *end && !end[1] ? strchr(units, *end) : NULL;
+	shift = unit ? 10 + (int)(unit - units) / 2 * 10 : 0;
+	if ((*end && !unit) || number > CACHE_SIZE_MAX >> shift || number << shift < CACHE_SIZE_MIN)
+		return false;
+	options->cache_size = number << shift;
+	return true;
+}
+
+/* A server of the mount's own needs most of their common memory. */
+static int64_t default_cache_size(const struct fs_options *options)
+{
+	enum { CACHE_SIZE = 240 << 20, SHARE_ALONE = 4, SHARE_WITH_SERVER = 16 };
+	size_t share = options->source_kind == FS_SOURCE_ENSEMBLE ? SHARE_ALONE : SHARE_WITH_SERVER;
+
+	return number_min((int64_t)(memory_limit_of_process(0) / share), CACHE_SIZE);
+}
+
 /* The form is that of zoo.cfg. */
 static bool set_history_retain(struct fs_options *options, const char *value)
 {
@@ -411,6 +447,7 @@ static const struct mount_option {
 	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
 	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
 	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
+	{"cache", "cache=SIZE in bytes, or with k, m or g; from 16k to 1024g", set_cache},
 	{"history.retain", "history.retain=0, or a number with ms, s, m, h or d",
 	 set_history_retain},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
@@ -652,6 +689,8 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 		status = operands_resolve_dir(options, operands[1], ret_error);
 	if (status)
 		return status;
+	if (options->cache_size == 0)
+		options->cache_size = default_cache_size(options);
 	resolve_short_lived(&options->ca, options->dir);
 	resolve_short_lived(&options->cert, options->dir);
 	resolve_short_lived(&options->key, options->dir);

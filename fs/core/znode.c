@@ -15,6 +15,9 @@
 
 enum { ZXID_OF_NOTHING = -1 }; /* no transaction has it */
 
+/* Most znodes have no children, and share this list. */
+static char no_children[1];
+
 /* ---- entries ---- */
 
 static size_t memory_of(const struct znode *znode)
@@ -24,12 +27,29 @@ static size_t memory_of(const struct znode *znode)
 	return znode->children_memory ? size + (size_t)znode->children.encoded.size : size;
 }
 
+/* The last term of the first sum is the header and the rounding of the ACL's block. */
+void znode_recount(struct znode_cache *cache, struct znode *znode)
+{
+	size_t size = mem_cost(sizeof(*znode)) + mem_cost(strlen(znode->path) + 1) +
+		      2 * MAP_BUCKET_COST + mem_cost(0) / 2;
+
+	if (znode->value)
+		size += mem_cost(sizeof(*znode->value));
+	if (znode->children_memory && znode->children_memory != no_children)
+		size += mem_cost(0);
+	size += announced_cost(znode->announced);
+	cache->overhead -= znode->overhead;
+	znode->overhead = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
+	cache->overhead += znode->overhead;
+}
+
 void znode_store_value(struct znode_cache *cache, struct znode *znode, struct value *value)
 {
 	cache->size -= memory_of(znode);
 	value_drop(znode->value);
 	znode->value = value;
 	cache->size += memory_of(znode);
+	znode_recount(cache, znode);
 	if (!value)
 		znode->known &= ~(unsigned)ZNODE_DATA;
 }
@@ -38,18 +58,21 @@ void znode_store_children(struct znode_cache *cache, struct znode *znode,
 			  const struct jute_strings *children)
 {
 	cache->size -= memory_of(znode);
-	free(znode->children_memory);
+	if (znode->children_memory != no_children)
+		free(znode->children_memory);
 	znode->children_memory = NULL;
 	znode->children = JUTE_STRINGS_NULL;
 	if (children) {
-		znode->children_memory =
-			mem_dup(children->encoded.data, bytes_size(children->encoded));
+		size_t size = bytes_size(children->encoded);
+
+		znode->children_memory = size ? mem_dup(children->encoded.data, size) : no_children;
 		znode->children = *children;
 		znode->children.encoded.data = znode->children_memory;
 	} else {
 		znode->known &= ~(unsigned)ZNODE_CHILDREN;
 	}
 	cache->size += memory_of(znode);
+	znode_recount(cache, znode);
 }
 
 static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
@@ -64,6 +87,7 @@ static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 	list_init(&znode->lru);
 	list_append(&cache->lru, &znode->lru);
 	map_insert(&cache->by_path, &znode->by_path, bytes_of_text(znode->path));
+	znode_recount(cache, znode);
 	return znode;
 }
 
@@ -76,6 +100,7 @@ static void entry_free(struct znode_cache *cache, struct znode *znode)
 	listing_drop(cache, znode);
 	map_remove(&cache->by_path, &znode->by_path);
 	list_remove(&znode->lru);
+	cache->overhead -= znode->overhead;
 	announced_free(znode->announced);
 	free(znode->path);
 	free(znode);
@@ -87,43 +112,63 @@ bool znode_is_busy(const struct znode *znode)
 	       list_is_linked(&znode->arming);
 }
 
-/* Whether it tells what no server knows. */
+/* Whether the entry stays although nothing is known of its znode. */
 static bool is_remembered(const struct znode *znode)
 {
-	return znode->listed_ms || znode->file_czxid || znode->replaced_count || znode->is_kept ||
-	       znode->attrs_are_lost;
+	return znode_is_remembered(znode) || (znode->is_kept && !znode->is_gone);
 }
 
-/*
- * Drop memory, least recently used first; then entries that no node uses. Only a
- * few entries are looked at each time, for all may be in use.
- */
-void znode_cache_shrink(struct znode_cache *cache)
+static void make_newest(struct znode_cache *cache, struct znode *znode)
 {
-	enum { SCAN_MAX = 32 };
+	list_remove(&znode->lru);
+	list_append(&cache->lru, &znode->lru);
+}
 
-	for (int i = 0; i < SCAN_MAX; i++) {
-		bool too_big = cache->size > ZNODE_CACHE_SIZE_MAX;
-		bool too_many = cache->by_path.count > ZNODE_COUNT_MAX;
-		struct list *oldest = list_first(&cache->lru);
-		struct znode *znode;
+void znode_note_gone(struct znode_cache *cache, struct znode *znode)
+{
+	znode->is_gone = true;
+	list_remove(&znode->lru);
+	list_prepend(&cache->lru, &znode->lru);
+}
 
-		if (!oldest || (!too_big && !too_many))
-			return;
-		list_remove(oldest);
-		list_append(&cache->lru, oldest);
-		znode = list_item(oldest, struct znode, lru);
-		if (znode_is_busy(znode))
-			continue;
-		if (too_big) {
-			znode_store_value(cache, znode, NULL);
-			znode_store_children(cache, znode, NULL);
-			znode_acl_drop(cache, znode);
-			listing_drop(cache, znode);
-		}
-		if (znode->use_count == 0 && (too_many || !znode->file_czxid))
-			entry_free(cache, znode);
+static void evict(struct fs *fs, struct znode *znode)
+{
+	struct znode_cache *cache = &fs->znodes;
+
+	if (znode->use_count == 0) {
+		entry_free(cache, znode);
+		return;
 	}
+	list_remove(&znode->lru);
+	znode_store_value(cache, znode, NULL);
+	listing_drop(cache, znode);
+	if (cache->one_shot || !fs->options->inotify)
+		znode_store_children(cache, znode, NULL);
+}
+
+bool znode_cache_shrink(struct fs *fs)
+{
+	enum { SLICE_COUNT = 1024 };
+	struct znode_cache *cache = &fs->znodes;
+	bool has_evicted = false;
+
+	for (int i = 0; i < SLICE_COUNT; i++) {
+		struct list *oldest = list_first(&cache->lru);
+		struct znode *znode = oldest ? list_item(oldest, struct znode, lru) : NULL;
+		bool is_full = znode_cache_cost(cache) > cache->cost_max;
+
+		if (!znode || (!is_full && !znode->is_gone))
+			return false;
+		if (znode_is_busy(znode) && (size_t)i >= cache->by_path.count)
+			return false;
+		if (znode_is_busy(znode)) {
+			make_newest(cache, znode);
+		} else {
+			evict(fs, znode);
+			has_evicted = true;
+		}
+	}
+	return has_evicted;
 }
 
 static struct znode *entry_find(const struct fs *fs, struct bytes path)
@@ -139,14 +184,13 @@ struct znode *znode_entry(struct fs *fs, struct bytes path)
 
 	if (!znode)
 		return entry_new(&fs->znodes, path);
-	list_remove(&znode->lru);
-	list_append(&fs->znodes.lru, &znode->lru);
+	make_newest(&fs->znodes, znode);
 	return znode;
 }
 
 void znode_cache_init(struct znode_cache *cache)
 {
-	*cache = (struct znode_cache){.recent_round = 1};
+	*cache = (struct znode_cache){.recent_round = 1, .cost_max = SIZE_MAX};
 	map_init(&cache->by_path);
 	map_init(&cache->by_hash);
 	list_init(&cache->lru);
@@ -166,7 +210,7 @@ void znode_cache_release(struct znode_cache *cache)
 		list_remove(&znode->arming);
 		entry_free(cache, znode);
 	}
-	ASSERT(cache->size == 0);
+	ASSERT(znode_cache_cost(cache) == 0);
 	map_release(&cache->by_path);
 	map_release(&cache->by_hash);
 	journal_release(&cache->journal);
@@ -192,6 +236,8 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 	if (--znode->use_count == 0 && znode->known == 0 && !is_remembered(znode) &&
 	    !znode_is_busy(znode))
 		entry_free(&fs->znodes, znode);
+	else if (znode->use_count == 0 && !list_is_linked(&znode->lru))
+		list_prepend(&fs->znodes.lru, &znode->lru);
 }
 
 /* ---- what is known ---- */
@@ -223,6 +269,7 @@ void znode_store_stat(struct znode_cache *cache, struct znode *znode, const stru
 	if (znode->stat.aversion != stat->aversion)
 		znode->readable = false;
 	znode->exists = true;
+	znode->is_gone = false;
 	znode->stat = *stat;
 	znode_acl_check(znode);
 	listing_check(cache, znode);
@@ -249,6 +296,7 @@ void znode_store_missing(struct fs *fs, struct znode *znode)
 	znode->known = znode->last_known = 0;
 	znode->file_czxid = 0;
 	memset(&znode->stat, 0, sizeof(znode->stat));
+	znode_note_gone(&fs->znodes, znode);
 }
 
 void znode_listed_anew(struct fs *fs, struct bytes path)
@@ -276,8 +324,12 @@ void znode_noticed(struct fs *fs, struct bytes parent)
 
 void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid)
 {
-	if (fs->options->emptydir)
-		znode_entry(fs, path)->file_czxid = czxid;
+	struct znode *znode = fs->options->emptydir ? znode_entry(fs, path) : NULL;
+
+	if (!znode)
+		return;
+	znode->file_czxid = czxid;
+	znode->is_gone = false;
 }
 
 /* A server trims the values of quotas, so it may have stored less than the mount has sent. */
@@ -310,7 +362,6 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 		!fs->options->posix && strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
 	znode_listed_anew(fs, path);
 	listing_expect(fs, path, true);
-	znode_cache_shrink(&fs->znodes);
 }
 
 void znode_set(struct fs *fs, struct bytes path, struct value *value, const struct zk_stat *stat)
@@ -322,7 +373,6 @@ void znode_set(struct fs *fs, struct bytes path, struct value *value, const stru
 	znode_store_stat(&fs->znodes, znode, stat);
 	drop_trimmed_value(fs, znode);
 	znode_note_checked(fs, znode);
-	znode_cache_shrink(&fs->znodes);
 }
 
 void znode_set_replied(struct fs *fs, struct bytes path, struct bytes data,
@@ -362,6 +412,8 @@ void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
 	znode->last_known &= parts == (ZNODE_STAT | ZNODE_CHILDREN) ? ~(unsigned)ZNODE_CHILDREN : 0;
 	if (parts & ZNODE_ACL)
 		znode->acl.is_known = false;
+	if (parts == ZNODE_ALL)
+		znode_note_gone(&fs->znodes, znode);
 }
 
 void znode_doubt(struct fs *fs, struct bytes path)

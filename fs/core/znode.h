@@ -35,14 +35,13 @@ struct zk_reply;
  *
  * Every answer comes with the znode's ACL, which holds its attributes (znode_acl.c).
  *
- * Memory is bounded: values, ACLs and child lists are dropped, least recently used
- * first, beyond ZNODE_CACHE_SIZE_MAX bytes; entries that no node uses beyond
- * ZNODE_COUNT_MAX.
+ * Memory is bounded by fs/memory.h: beyond cost_max, the least recently used entries are freed. An
+ * entry that is in use loses its value instead. It keeps its ACL, which new znodes may inherit, and
+ * its list of children if that is needed to find deletions after a reconnection.
  */
-enum { ZNODE_CACHE_SIZE_MAX = 64 << 20, ZNODE_COUNT_MAX = 200000 };
 
 /* Whoever wants a longer list of children gets EFBIG. */
-enum { ZNODE_LIST_SIZE_MAX = ZNODE_CACHE_SIZE_MAX };
+enum { ZNODE_LIST_SIZE_MAX = 64 << 20 };
 
 /* How long an answer stands for what no event reports: see znode_is_recent. */
 enum { ZNODE_RECENT_MS = 1000 };
@@ -77,6 +76,7 @@ enum {
 	ZNODE_DATA = 2,     /* the value too */
 	ZNODE_CHILDREN = 4, /* the names of its children too */
 	ZNODE_ACL = 8,      /* for znode_forget only: whoever gets the Stat gets the ACL */
+	ZNODE_ALL = 15,     /* for znode_forget only: the znode was deleted, or replaced */
 };
 
 /*
@@ -96,9 +96,10 @@ enum {
 struct znode_acl {
 	bool is_known; /* it is that of the newest Stat */
 	bool is_asked;
-	bool is_doubted;  /* it is asked for again although it is known */
-	bool is_refused;  /* the session may not read it: list is empty */
-	bool awaits_stat; /* a refusal has no Stat, so the next one says what it holds for */
+	bool is_doubted;      /* it is asked for again although it is known */
+	bool is_refused;      /* the session may not read it: list is empty */
+	bool awaits_stat;     /* a refusal has no Stat, so the next one says what it holds for */
+	bool refuses_notices; /* somebody may set it, but not create a notice below the znode */
 	zxid_t czxid;
 	int32_t aversion;
 	struct zk_acls list;
@@ -113,9 +114,11 @@ struct znode_acl {
  */
 struct znode {
 	struct map_entry by_path;
-	struct list lru;
-	char *path;     /* owned */
-	unsigned known; /* ZNODE_* that are known to be true */
+	struct list lru;   /* unlinked: it is in use, and has nothing left to drop */
+	uint32_t overhead; /* its part of the cache's */
+	bool is_gone;      /* the znode that it describes was deleted */
+	char *path;        /* owned */
+	unsigned known;    /* ZNODE_* that are known to be true */
 	/* For znode_stale.h: the parts of the last answer that no event has contradicted. */
 	unsigned last_known;
 	bool is_kept;   /* the entry stays although nothing is known */
@@ -197,7 +200,9 @@ struct znode_cache {
 	struct map by_path;
 	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;
-	size_t size;
+	size_t size;           /* of values, ACLs and lists */
+	size_t overhead;       /* what the entries take in the heap besides that */
+	size_t cost_max;       /* of the two together */
 	unsigned round;        /* counts znode_check_again */
 	unsigned recent_round; /* counts znode_end_recent, from 1 */
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
@@ -217,6 +222,21 @@ struct znode_cache {
 
 void znode_cache_init(struct znode_cache *cache);
 void znode_cache_release(struct znode_cache *cache);
+
+static inline size_t znode_cache_cost(const struct znode_cache *cache)
+{
+	return cache->size + cache->overhead;
+}
+
+/* Free some entries of deleted znodes, and some beyond cost_max. True: there are more. */
+bool znode_cache_shrink(struct fs *fs);
+
+/* Whether the entry tells what no server knows. */
+static inline bool znode_is_remembered(const struct znode *znode)
+{
+	return !znode->is_gone && (znode->listed_ms || znode->file_czxid || znode->replaced_count ||
+				   znode->attrs_are_lost);
+}
 
 /*
  * Get the wanted parts of a znode. then runs once: before this returns if they

@@ -112,6 +112,17 @@ static void take_attrs(struct fs *fs, struct znode *znode, struct bytes text, zx
 	warn_if_exposed(fs, znode);
 }
 
+static bool refuses_notices(const struct zk_acls *acls)
+{
+	const int32_t needed = ZK_PERM_CREATE | ZK_PERM_DELETE;
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_ADMIN) && (acl.perms & needed) != needed)
+			return true;
+	return false;
+}
+
 static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 		 const struct zk_stat *stat)
 {
@@ -124,6 +135,7 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 	fs->znodes.size += size;
 	znode->acl.memory = memory;
 	znode->acl.list = list;
+	znode->acl.refuses_notices = refuses_notices(&list);
 	znode->acl.is_known = true;
 	znode->acl.czxid = stat->czxid;
 	znode->acl.aversion = stat->aversion;

@@ -276,6 +276,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	znode->use_count++;
 	if (sets_watch)
 		note_armed(fs, znode, question, parts, error, code);
+	znode_recount(&fs->znodes, znode);
 	if (!error && znode->use_count > 1 && fs->znodes.on_answered)
 		fs->znodes.on_answered(fs, znode);
 	if (code == ZK_NOAUTH && question != ASK_EXISTS && falls_back_to_exists(fs, znode))
@@ -293,7 +294,6 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	}
 	znode_unuse(fs, znode);
 	arm_next(fs);
-	znode_cache_shrink(&fs->znodes);
 }
 
 /* One-shot watches find the events in the lists. The Stat of a readable znode needs no list. */
@@ -442,6 +442,8 @@ void znode_disarm(struct fs *fs, struct bytes path, unsigned watches)
 	znode->armed &= ~watches;
 	znode->known = 0;
 	znode->last_known &= watches == ZNODE_CHILD_WATCH ? ~(unsigned)ZNODE_CHILDREN : 0;
+	if (watches == ZNODE_BOTH_WATCHES)
+		znode_note_gone(&fs->znodes, znode);
 }
 
 /* Ask the next question that arms a watch. True if it was sent, or isn't needed. */

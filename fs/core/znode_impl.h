@@ -23,8 +23,10 @@ static inline struct bytes znode_path(const struct znode *znode)
 struct znode *znode_entry(struct fs *fs, struct bytes path);
 /* Whether a question is in flight or waits to be sent, or a caller waits. */
 bool znode_is_busy(const struct znode *znode);
-/* Drop memory and entries beyond the limits. Any entry that is not in use may be freed. */
-void znode_cache_shrink(struct znode_cache *cache);
+/* Count the entry's overhead again, after its parts have changed. */
+void znode_recount(struct znode_cache *cache, struct znode *znode);
+/* The znode was deleted. Its entry is freed soon, unless it is in use or gets a new Stat. */
+void znode_note_gone(struct znode_cache *cache, struct znode *znode);
 
 /* The entry takes over the reference to value. For both, NULL drops the part. */
 void znode_store_value(struct znode_cache *cache, struct znode *znode, struct value *value);

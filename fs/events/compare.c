@@ -509,7 +509,7 @@ void compare_from(struct compare *compare, zxid_t zxid)
 void compare_save_lists(struct compare *compare)
 {
 	map_for_each (&compare->fs->nodes.by_id, at) {
-		const struct node *node = map_item(at, struct node, by_id);
+		const struct node *node = node_of_slot(compare->fs, node_slot_at(at));
 		struct item *item;
 
 		if (!is_compared(node) || node->kind != NODE_DIR ||
@@ -541,9 +541,8 @@ void compare_begin(struct compare *compare)
 	struct fs *fs = compare->fs;
 
 	compare->complete = false;
-	for (struct map_entry *at = map_first(&fs->nodes.by_id); at;
-	     at = map_next(&fs->nodes.by_id, at)) {
-		const struct node *node = map_item(at, struct node, by_id);
+	map_for_each (&fs->nodes.by_id, at) {
+		const struct node *node = node_of_slot(compare->fs, node_slot_at(at));
 		struct map_entry *saved;
 		struct item *item;
 

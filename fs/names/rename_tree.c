@@ -149,14 +149,24 @@ static void forget_target(const struct step *step)
 		znode_made_as_file(step->fs, step->to, step->czxid);
 }
 
-static const struct move *move_of(const struct tree_renaming *renaming, const struct node *node)
+static const struct move *move_of(const struct tree_renaming *renaming, struct bytes path)
 {
 	for (size_t i = 0; i < renaming->move_count; i++) {
-		if (zk_path_is_within(bytes_of_text(node->path),
-				      bytes_of_text(renaming->moves[i].from)))
+		if (zk_path_is_within(path, bytes_of_text(renaming->moves[i].from)))
 			return &renaming->moves[i];
 	}
 	return NULL;
+}
+
+/* A directory comes before all that it has, because a node finds its parent when it moves. */
+static int compare_depths(const void *a, const void *b)
+{
+	const struct node *first = *(struct node *const *)a;
+	const struct node *second = *(struct node *const *)b;
+	size_t first_depth = 2 * strlen(first->path) + (first->kind != NODE_DIR);
+	size_t second_depth = 2 * strlen(second->path) + (second->kind != NODE_DIR);
+
+	return (first_depth > second_depth) - (first_depth < second_depth);
 }
 
 /* All nodes leave their paths first: in an exchange, the new path of one is the old of another. */
@@ -167,15 +177,19 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 	size_t count = 0;
 
 	map_for_each (&fs->nodes.by_id, at) {
-		struct node *node = map_item(at, struct node, by_id);
+		struct node_slot *slot = node_slot_at(at);
+		struct node *node =
+			move_of(renaming, node_slot_path(slot)) ? node_of_slot(fs, slot) : NULL;
 
-		if (node->attached && move_of(renaming, node))
+		if (node && node->attached)
 			nodes[count++] = node;
 	}
+	qsort(nodes, count, sizeof(struct node *), compare_depths);
 	for (size_t i = 0; i < count; i++)
 		node_detach(fs, nodes[i]);
 	for (size_t i = 0; i < count; i++) {
-		char *path = new_path(move_of(renaming, nodes[i]), nodes[i]->path);
+		char *path =
+			new_path(move_of(renaming, bytes_of_text(nodes[i]->path)), nodes[i]->path);
 
 		node_move(fs, nodes[i], bytes_of_text(path), czxid);
 		inval_inode(fs, nodes[i]->nodeid);

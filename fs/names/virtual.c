@@ -318,6 +318,14 @@ static void list_locks(struct opened *opened, const struct request *request)
 
 /* ---- all files ---- */
 
+bool virtual_has_event_readers(const struct fs *fs)
+{
+	list_for_each (&fs->virtual->opened, at)
+		if (list_item(at, struct opened, link)->is_stream)
+			return true;
+	return false;
+}
+
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
 	struct fs *fs = request->fs;

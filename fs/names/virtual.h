@@ -46,6 +46,8 @@ void virtual_free(struct virtual *virtual);
 void virtual_connected(struct fs *fs);
 void virtual_disconnected(struct fs *fs);
 
+bool virtual_has_event_readers(const struct fs *fs);
+
 /* node is NODE_STATUS, NODE_MEMBERS, NODE_LOCKS or NODE_EVENTS. */
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi);
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,

@@ -5,8 +5,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "fs/core/inval.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/siphash.h"
 #include "src/zk/path.h"
 
@@ -51,6 +53,12 @@ static void place(struct old *old, struct old *parent, struct bytes name)
 		old->path = bytes_dup(name);
 }
 
+/* The key is about as long as the path. */
+static size_t cost_of(const struct old *old)
+{
+	return mem_cost(sizeof(*old)) + 2 * (mem_cost(strlen(old->path) + 1) + MAP_BUCKET_COST);
+}
+
 struct old *old_child(struct past *past, struct old *parent, enum old_kind kind, struct bytes name)
 {
 	struct old *old = old_find_child(past, parent, kind, name);
@@ -63,6 +71,7 @@ struct old *old_child(struct past *past, struct old *parent, enum old_kind kind,
 	old->kind = kind;
 	old->key = make_key(parent, kind, name);
 	place(old, parent, name);
+	past->size += cost_of(old);
 	list_init(&old->kept);
 	list_init(&old->waiting);
 	map_insert(&past->by_id, &old->by_id, bytes_of(&old->nodeid, sizeof(old->nodeid)));
@@ -91,6 +100,7 @@ static void old_free(struct old *old)
 	ASSERT(list_is_empty(&old->waiting));
 	old_unname(old);
 	map_remove(&old->past->by_id, &old->by_id);
+	old->past->size -= cost_of(old);
 	drop_parts(old);
 	free(old->path);
 	free(old);
@@ -122,6 +132,17 @@ void old_free_all(struct past *past)
 
 /* ---- the cache ---- */
 
+/* 0: the cache does not keep it. */
+static void set_kept_size(struct old *old, size_t size)
+{
+	struct past *past = old->past;
+
+	past->kept_size += size - old->kept_size;
+	past->size -= old->kept_size ? old->kept_size - cost_of(old) : 0;
+	past->size += size ? size - cost_of(old) : 0;
+	old->kept_size = size;
+}
+
 void old_keep(struct old *old)
 {
 	struct past *past = old->past;
@@ -130,10 +151,8 @@ void old_keep(struct old *old)
 		old_hold(old);
 	list_remove(&old->kept);
 	list_append(&past->kept, &old->kept);
-	past->kept_size -= old->kept_size;
-	old->kept_size = sizeof(*old) + 2 * strlen(old->path) +
-			 (old->value ? old->value->size : 0) + (old->names ? old->names->size : 0);
-	past->kept_size += old->kept_size;
+	set_kept_size(old, cost_of(old) + (old->value ? old->value->size : 0) +
+				   (old->names ? old->names->size : 0));
 	old->kept_ms = loop_now_ms(past->fs->loop);
 	past_start_ticking(past);
 }
@@ -156,16 +175,19 @@ void old_note_use(struct old *old)
 
 void old_trim(struct past *past)
 {
+	int64_t size_max =
+		number_min(OLD_KEPT_SIZE_MAX, past->fs->options->cache_size / OLD_KEPT_SHARE);
+
 	list_for_each_safe (&past->kept, at) {
 		struct old *old = list_item(at, struct old, kept);
 
-		if (past->kept_size <= OLD_KEPT_SIZE_MAX &&
+		if ((int64_t)past->kept_size <= size_max &&
 		    loop_now_ms(past->fs->loop) - old->kept_ms < OLD_KEEP_MS)
 			return;
 		list_remove(at);
-		past->kept_size -= old->kept_size;
-		old->kept_size = 0;
+		set_kept_size(old, 0);
 		drop_parts(old);
+		inval_prune(past->fs, &old->nodeid, 1);
 		old_drop(old, 1);
 	}
 }

@@ -9,12 +9,13 @@
  *
  *  1. A node holds its parent, and lives while the kernel, a holder or the cache has it.
  *  2. The cache keeps a node with its value and its list for OLD_KEEP_MS after its last use, and at
- *     most OLD_KEPT_SIZE_MAX bytes in all.
+ *     most OLD_KEPT_SIZE_MAX bytes or OLD_KEPT_SHARE of the option cache= in all. The kernel is
+ *     then asked to forget the node.
  *  3. The past does not change, but the right to read it does: an ACL is set, or a path is erased.
  *     So an answer is used for no longer than the session timeout, and not after a sync. A value or
  *     a list serves one open; the next open asks again.
  */
-enum { OLD_KEEP_MS = 10000, OLD_KEPT_SIZE_MAX = 32 << 20 };
+enum { OLD_KEEP_MS = 10000, OLD_KEPT_SIZE_MAX = 32 << 20, OLD_KEPT_SHARE = 4 };
 
 /* An age stands for the same zxid until nothing below it has been used for this long. */
 enum { OLD_IDLE_MS = 5000 };

@@ -29,6 +29,7 @@ struct past {
 	uint64_t nodeid_next;
 	struct list kept; /* struct old, the least recently used first */
 	size_t kept_size;
+	size_t size; /* of all old nodes, with the values and lists that the cache keeps */
 	struct list askings;
 	struct list streams;   /* struct since */
 	struct list opened;    /* struct at_handle */

@@ -167,7 +167,8 @@ void map_prepare_removal(const struct map *map, const struct map_entry *entry)
 	__builtin_prefetch(bucket_of(map, entry->hash));
 }
 
-void map_remove(struct map *map, struct map_entry *entry)
+/* The pointer to the entry in its chain. */
+static struct map_entry **link_to(const struct map *map, const struct map_entry *entry)
 {
 	struct map_entry **at;
 
@@ -176,7 +177,24 @@ void map_remove(struct map *map, struct map_entry *entry)
 	while (*at && *at != entry)
 		at = &(*at)->chain;
 	ASSERT(*at == entry);
-	*at = entry->chain;
+	return at;
+}
+
+void map_replace(struct map *map, struct map_entry *old, struct map_entry *entry, const void *key)
+{
+	*link_to(map, old) = entry;
+	*entry = *old;
+	entry->key = key;
+	list_insert_before(&old->order, &entry->order);
+	list_remove(&old->order);
+	for (struct map_cursor *cursor = map->cursors; cursor; cursor = cursor->sibling)
+		if (cursor->next == old)
+			cursor->next = entry;
+}
+
+void map_remove(struct map *map, struct map_entry *entry)
+{
+	*link_to(map, entry) = entry->chain;
 	entry->chain = NULL;
 	for (struct map_cursor *cursor = map->cursors; cursor; cursor = cursor->sibling)
 		if (cursor->next == entry)

@@ -50,6 +50,9 @@ struct map {
 	struct map_cursor *cursors; /* those that are open on it */
 };
 
+/* The table takes this many bytes for each entry, on average. */
+enum { MAP_BUCKET_COST = 12 };
+
 void map_init(struct map *map);
 /* The keys are 64-bit IDs that servers hand out. They get a much faster hash than SipHash. */
 void map_init_for_ids(struct map *map);
@@ -70,6 +73,8 @@ void map_insert(struct map *map, struct map_entry *entry, struct bytes key);
 
 /* The entry must be in the map. */
 void map_remove(struct map *map, struct map_entry *entry);
+/* Put entry in the place of old, also in the order. key points to a copy of the old key. */
+void map_replace(struct map *map, struct map_entry *old, struct map_entry *entry, const void *key);
 /* A hint that the entry is removed soon: the CPU fetches its bucket meanwhile. */
 void map_prepare_removal(const struct map *map, const struct map_entry *entry);
 

@@ -27,6 +27,12 @@ static inline void *mem_grow(void *items, size_t count, size_t *capacity, size_t
 	return count < *capacity ? items : mem_double(items, capacity, item_size);
 }
 
+/* How much of the heap a block of that size takes, with the header and rounding of glibc. */
+static inline size_t mem_cost(size_t size)
+{
+	return size <= 24 ? 32 : (size + 23) / 16 * 16;
+}
+
 enum { MEM_LINE_SIZE = 64, MEM_PREFETCH_SIZE_MAX = 2048 };
 
 /*

@@ -72,10 +72,13 @@ EXTRA_DIST += \
 
 check_PROGRAMS += %D%/kill-load
 
-# Tests preload this library. It gets none of the flags of the build, which may ask for a sanitizer.
-check_DATA = %D%/turn-meter.so
-EXTRA_DIST += %D%/turn-meter.c
-CLEANFILES += %D%/turn-meter.so
+# Tests preload these libraries. They get none of the flags of the build, which may ask for a sanitizer.
+check_DATA = %D%/old-kernel.so %D%/turn-meter.so
+EXTRA_DIST += %D%/old-kernel.c %D%/turn-meter.c
+CLEANFILES += %D%/old-kernel.so %D%/turn-meter.so
+%D%/old-kernel.so: %D%/old-kernel.c
+	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/old-kernel.c
 %D%/turn-meter.so: %D%/turn-meter.c
 	$(AM_V_CC)$(CC) -D_GNU_SOURCE -O2 -fPIC -shared -o $@ $(srcdir)/%D%/turn-meter.c
+t/t3185-memory.log: %D%/old-kernel.so
 t/t2140-stalls.log t/t4640-catch-up.log: %D%/turn-meter.so

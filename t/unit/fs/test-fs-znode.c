@@ -524,6 +524,7 @@ static void memory_is_bounded_and_the_latest_stays(void **state)
 	struct answer answer;
 	char path[32];
 
+	fs.znodes.cost_max = 64 << 20;
 	for (int i = 0; i < 100; i++) {
 		snprintf(path, sizeof(path), "/big-%d", i);
 		memset(&answer, 0, sizeof(answer));
@@ -532,7 +533,8 @@ static void memory_is_bounded_and_the_latest_stays(void **state)
 		znode_set(&fs, bytes_of_text(path), NULL, &(struct zk_stat){.czxid = 1});
 		znode_created(&fs, bytes_of_text(path), bytes_of(data, size),
 			      &(struct zk_stat){.czxid = 1, .data_length = (int32_t)size});
-		assert_true(fs.znodes.size <= ZNODE_CACHE_SIZE_MAX);
+		assert_false(znode_cache_shrink(&fs));
+		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.cost_max);
 	}
 	assert_null(znode_peek(&fs, bytes_of_text("/big-0")));
 	assert_true(znode_peek(&fs, bytes_of_text("/big-99"))->known & ZNODE_DATA);

@@ -1,0 +1,154 @@
+#include "fs/memory.h"
+
+#include <malloc.h>
+#include <stdlib.h>
+
+#include "fs/core/inval.h"
+#include "fs/names/virtual.h"
+#include "fs/past/past.h"
+#include "src/base/heap_trim.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+#include "src/base/number.h"
+
+enum {
+	/* The recent nodes may take this share of the limit, and the cache always may. */
+	RECENT_SHARE = 16,
+	CACHE_SHARE = 16,
+	RECENT_COUNT_MIN = 16,
+	/* A sync makes a system call for each recent node. */
+	RECENT_COUNT_MAX = 20000,
+	/* Pruning begins this share below the limit, because the kernel answers later. */
+	SLACK_SHARE = 64,
+	WARNING_SHARE = 4,
+	WARNING_SIZE_MIN = 4 << 20,
+};
+
+struct memory {
+	struct fs *fs;
+	uv_prepare_t before_wait;
+	uv_timer_t wakeup; /* it only ends the wait */
+	int handle_count;
+	struct heap_trim trim;
+	bool has_warned;
+};
+
+static size_t used_size(const struct fs *fs)
+{
+	return fs->nodes.size + znode_cache_cost(&fs->znodes) + fs->past->size;
+}
+
+static size_t excess_size(const struct fs *fs)
+{
+	return (size_t)number_max((int64_t)used_size(fs) - fs->options->cache_size, 0);
+}
+
+/* Why idle inodes stay, or NULL. */
+static const char *pruning_off_reason(const struct fs *fs)
+{
+	if (!inval_can_prune(fs))
+		return "it needs Linux 6.18";
+	/* One-shot watches cover only what the kernel holds. */
+	if (fs->znodes.one_shot && virtual_has_event_readers(fs))
+		return ".zkfs/events is open, with watch=nodes";
+	return NULL;
+}
+
+/* True: there is more to do. */
+static bool shrink(struct fs *fs)
+{
+	int64_t limit = fs->options->cache_size;
+	int64_t recent_count = limit / RECENT_SHARE / (int64_t)sizeof(struct node);
+	bool has_more =
+		node_table_age(fs, (size_t)number_min(number_max(recent_count, RECENT_COUNT_MIN),
+						      RECENT_COUNT_MAX));
+
+	if ((int64_t)used_size(fs) > limit - limit / SLACK_SHARE && !pruning_off_reason(fs))
+		has_more |= node_table_prune(fs);
+	fs->znodes.cost_max = (size_t)number_max(limit - (int64_t)(fs->nodes.size + fs->past->size),
+						 limit / CACHE_SHARE);
+	return znode_cache_shrink(fs) || has_more;
+}
+
+static void warn_of_excess(struct memory *memory)
+{
+	const struct fs *fs = memory->fs;
+	int64_t tolerated = number_max(fs->options->cache_size / WARNING_SHARE, WARNING_SIZE_MIN);
+	const char *reason = pruning_off_reason(fs);
+
+	if (excess_size(fs) == 0)
+		memory->has_warned = false;
+	if (memory->has_warned || (int64_t)excess_size(fs) < tolerated)
+		return;
+	memory->has_warned = true;
+	log_warn("memory", "%zu inodes make the mount exceed its cache size by %zu MiB; %s%s",
+		 fs->nodes.by_id.count, excess_size(fs) >> 20,
+		 reason ? "pruning is off: " : "they are in use, or their events are queued",
+		 reason ? reason : "");
+}
+
+static void on_wakeup(uv_timer_t *timer)
+{
+}
+
+static void on_turn(uv_prepare_t *before_wait)
+{
+	struct memory *memory = before_wait->data;
+	struct fs *fs = memory->fs;
+	msec_t now_ms = loop_now_ms(fs->loop);
+	bool has_more = shrink(fs);
+
+	if (!has_more)
+		warn_of_excess(memory);
+	heap_trim_step(&memory->trim, now_ms, used_size(fs));
+	/* The call fails only for a closed handle. */
+	if (has_more || memory->trim.due_ms != INT64_MAX)
+		(void)uv_timer_start(
+			&memory->wakeup, on_wakeup,
+			has_more ? 0 : (uint64_t)msec_max(memory->trim.due_ms - now_ms, 0), 0);
+}
+
+void memory_print_status(const struct memory *memory, struct buf *buf)
+{
+	const struct fs *fs = memory->fs;
+	const char *reason = pruning_off_reason(fs);
+
+	buf_printf(buf, "cache_limit %zu\n", (size_t)fs->options->cache_size);
+	buf_printf(buf, "cache_used %zu\n", used_size(fs));
+	buf_printf(buf, "cache_excess %zu\n", excess_size(fs));
+	buf_printf(buf, "pruning %s%s\n", reason ? "off: " : "on", reason ? reason : "");
+}
+
+struct memory *memory_new(struct fs *fs)
+{
+	struct memory *memory = mem_zalloc(sizeof(*memory));
+
+#ifdef __GLIBC__
+	/* Fast bins put off the merging of freed blocks, and then merge millions in one call. */
+	(void)mallopt(M_MXFAST, 0);
+#endif
+	memory->fs = fs;
+	heap_trim_init(&memory->trim, 0);
+	/* These calls fail only without a callback. */
+	(void)uv_timer_init(&fs->loop->uv, &memory->wakeup);
+	(void)uv_prepare_init(&fs->loop->uv, &memory->before_wait);
+	(void)uv_prepare_start(&memory->before_wait, on_turn);
+	memory->wakeup.data = memory->before_wait.data = memory;
+	memory->handle_count = 2;
+	return memory;
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+	struct memory *memory = handle->data;
+
+	if (--memory->handle_count == 0)
+		free(memory);
+}
+
+void memory_free(struct memory *memory)
+{
+	heap_trim_release(&memory->trim);
+	uv_close((uv_handle_t *)&memory->before_wait, on_closed);
+	uv_close((uv_handle_t *)&memory->wakeup, on_closed);
+}

@@ -1,0 +1,230 @@
+#!/bin/sh
+test_description='the option cache= bounds all that a mount keeps, and spares what is in use'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_skip_file_without FUSE,ROOT,KAZOO,INOTIFYWAIT
+test_on_both_servers
+
+prereq_PRUNE () {
+	printf '%s\n' 6.18 "$(uname -r)" | sort -C -V ||
+	{ echo "before Linux 6.18, the kernel can't be asked to forget an inode"; return 1; }
+}
+
+# make_tree PATH DIRECTORIES FILES: without a mount.
+make_tree () {
+	zk run "$@" <<-\EOF
+	path, directories, files = args[0], int(args[1]), int(args[2])
+	zk.create(path, None)
+	for d in range(directories):
+	    multi = zk.transaction()
+	    multi.create(f"{path}/d{d}")
+	    for f in range(files):
+	        multi.create(f"{path}/d{d}/f{f}", b"v" * 50)
+	    multi.commit()
+	EOF
+}
+
+# fresh_mount OPTIONS [COMMAND]: m, for this body alone. COMMAND mounts instead of mount_zkfs.
+fresh_mount () {
+	test_when_finished 'umount_zkfs m' &&
+	rm -f m.log &&
+	"${2:-mount_zkfs}" m "$1"
+}
+
+on_old_kernel () (
+	export LD_PRELOAD="$builddir/t/lib/old-kernel.so"
+	export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
+	mount_zkfs "$@"
+)
+
+heap_kib () {
+	awk '/^(RssAnon|VmSwap):/ { size += $2 } END { print size }' "/proc/$(mount_pid m)/status"
+}
+
+# crowd_out: a walk that makes everything else old.
+crowd_out () {
+	ls -lR m/crowd >/dev/null &&
+	wait_for 10 'test "$(status_of m inodes)" -lt 200'
+}
+
+test_expect_success 'a server with some trees' - <<\EOT
+	start_server server maxSessionTimeout=60000 &&
+	make_tree /large 20 1000 &&
+	make_tree /crowd 2 500
+EOT
+
+test_expect_success 'cache= takes a size' - <<\EOT
+	for size in 2097152 2048k 2M
+	do
+		mount_zkfs m cache=$size &&
+		test_equal 2097152 "$(status_of m cache_limit)" &&
+		umount_zkfs m || return 1
+	done &&
+	for size in '' 0 16383 -1m 1.5m 2mb 1t 1025g 99999999999999999999g
+	do
+		refused 1 'cache=SIZE' "$builddir/zkfs" -o "cache=$size" "$server_addr" m || return 1
+	done
+EOT
+
+test_expect_success OWN_MEMORY 'the default is a quarter of a memory limit' - <<\EOT
+	limited () (ulimit -d 204800 && mount_zkfs "$@") &&
+	fresh_mount rw limited &&
+	test_equal $((50 << 20)) "$(status_of m cache_limit)"
+EOT
+
+test_expect_success PRUNE,OWN_MEMORY 'a walk stays within the bound' - <<\EOT
+	fresh_mount posix,cache=4m &&
+	before=$(heap_kib) &&
+	test_equal 20000 "$(find m/large -size 50c | wc -l)" &&
+	test_equal on "$(status_of m pruning)" &&
+	wait_for 10 'test "$(status_of m cache_excess)" = 0' &&
+	test "$(status_of m cached_znodes)" -gt 3000 &&
+	test $(($(heap_kib) - before)) -lt 6500
+EOT
+
+test "$TEST_SERVER" = apache ||
+test_expect_success PRUNE 'so does a walk through the past' - <<\EOT
+	fresh_mount cache=1m &&
+	test_equal 1000 "$(find "m/.zkfs/at/$(status_of m zxid)/crowd" -size 50c | wc -l)" &&
+	wait_for 5 'test "$(status_of m cache_used)" -lt 400000'
+EOT
+
+test_expect_success OWN_MEMORY 'an older kernel keeps the inodes, which are small, and the status says so' - <<\EOT
+	fresh_mount posix,cache=1m on_old_kernel &&
+	before=$(heap_kib) &&
+	test_equal 20000 "$(find m/large -size 50c | wc -l)" &&
+	test_equal 'off: it needs Linux 6.18' "$(status_of m pruning)" &&
+	test "$(status_of m inodes)" -gt 20000 &&
+	test "$(status_of m cached_znodes)" -lt 200 &&
+	test "$(status_of m cache_excess)" -gt $((4 << 20)) &&
+	test_equal 1 "$(grep -c 'exceed its cache size.*Linux 6.18' m.log)" &&
+	test $(($(heap_kib) - before)) -lt $((20000 * 450 / 1024))
+EOT
+
+test_expect_success 'a small inode keeps its number and its mode, and shows changes at once' - <<\EOT
+	fresh_mount posix,cache=64k,timeout=60 on_old_kernel &&
+	echo old >m/kept && chmod 640 m/kept && mkdir m/emptied && zk create /emptied/f '' &&
+	before=$(stat -c '%i %a %F' m/kept m/emptied) &&
+	ls -lR m/crowd >/dev/null &&
+	zk set /kept longer && zk delete /emptied/f && sync m &&
+	test_equal 6 "$(stat -c %s m/kept)" &&
+	test_equal "$before" "$(stat -c '%i %a %F' m/kept m/emptied)"
+EOT
+
+for options in rw noinotify watch=nodes
+do
+	test_expect_success OWN_MEMORY "$options: the memory returns when the tree is deleted" - <<-\EOT
+		fresh_mount "$options,timeout=30" &&
+		make_tree /doomed 20 500 &&
+		before=$(heap_kib) &&
+		du -s m/doomed &&
+		test $(($(heap_kib) - before)) -gt 10000 &&
+		"$builddir/zkcli" -q -server "$server_addr" deleteall /doomed &&
+		wait_for 60 'test "$(status_of m inodes)" -lt 20' &&
+		wait_for 10 'test "$(status_of m cached_znodes)" -lt 20' &&
+		wait_for 20 'test $(($(heap_kib) - before)) -lt 5000'
+	EOT
+done
+
+test_expect_success 'a removed directory that had entries leaves the cache' - <<\EOT
+	fresh_mount rw &&
+	for i in $(seq 50)
+	do
+		mkdir "m/once-$i" && : >"m/once-$i/f" && rm -r "m/once-$i" || return 1
+	done &&
+	wait_for 10 'test "$(status_of m cached_znodes)" -lt 10'
+EOT
+
+test_expect_success PRUNE 'pruning spares a working directory, an open file, a lock and mounts' - <<\EOT
+	fresh_mount cache=64k &&
+	mkdir -p m/used/cwd/deep m/used/open m/used/lock m/used/bound m/used/inner/point bound &&
+	echo value >m/used/open/f && echo value >m/used/bound/f &&
+	mount --bind m/used/bound bound && test_when_finished 'umount bound' &&
+	mount -t tmpfs none m/used/inner/point && test_when_finished 'umount m/used/inner/point' &&
+	echo local >m/used/inner/point/f &&
+	mount_for_now other &&
+	(
+		exec 8<m/used/open/f 9>m/used/lock/f &&
+		flock 9 &&
+		cd m/used/cwd/deep &&
+		(cd "$TEST_WORK" && crowd_out) &&
+		test_equal "$TEST_WORK/m/used/cwd/deep" "$(env -u PWD pwd -P)" &&
+		echo here >f && cd "$TEST_WORK" &&
+		test_equal here "$(zk get /used/cwd/deep/f)" &&
+		test_equal value "$(cat <&8)" &&
+		test_equal "$TEST_WORK/m/used/open/f" "$(readlink /proc/self/fd/8)" &&
+		test_expect_code 1 flock -n other/used/lock/f true
+	) &&
+	test_equal value "$(cat bound/f)" &&
+	test_equal local "$(cat m/used/inner/point/f)"
+EOT
+
+# watches_survive COMMAND...: COMMAND makes the kernel drop the names of what is watched.
+watches_survive () {
+	top=watched-$(now_ms) &&
+	mkdir -p "m/$top/a/b" "m/$top/c/d" "m/$top/e" &&
+	echo 1 >"m/$top/a/b/unseen" && echo 1 >"m/$top/c/d/f" && echo 1 >"m/$top/e/.data" &&
+	echo 1 >"m/$top/a/b/.ephemeral/member" &&
+	watch events -e create,modify,attrib,delete,delete_self "m/$top/a/b" "m/$top/c/d/f" "m/$top/e/.data" &&
+	"$@" &&
+	zk create "/$top/a/b/new" '' && wait_for 10 "grep 'CREATE m/$top/a/b/new' events" &&
+	zk set "/$top/a/b/unseen" 2 && wait_for 10 "grep 'MODIFY m/$top/a/b/unseen' events" &&
+	"$@" &&
+	zk set "/$top/c/d/f" 2 && wait_for 10 "grep 'MODIFY m/$top/c/d/f' events" &&
+	zk set "/$top/e" 2 && wait_for 10 "grep 'MODIFY m/$top/e/.data' events" &&
+	"$@" &&
+	zk delete "/$top/c/d/f" && wait_for 10 "grep 'DELETE_SELF m/$top/c/d/f' events"
+}
+
+for options in watch=tree watch=nodes
+do
+	test_expect_success PRUNE "$options: inotify watches survive pruning" - <<-\EOT
+		fresh_mount "posix,cache=64k,$options" &&
+		watches_survive crowd_out
+	EOT
+
+	# A remount drops unused names, as the kernel does when its memory is short.
+	test_expect_success "$options: they survive when the kernel drops the directories above them" - <<-\EOT
+		fresh_mount "$options" &&
+		watches_survive mount -i -o remount m
+	EOT
+done
+
+test_expect_success 'so do those in a renamed tree' - <<\EOT
+	fresh_mount rw &&
+	mkdir -p m/early/sub && echo 1 >m/early/sub/f && mkdir m/late && mv m/early m/late/ &&
+	watch events -e modify m/late/early/sub/f &&
+	mv m/late m/moved &&
+	mount -i -o remount m &&
+	zk set /moved/early/sub/f 2 && wait_for 10 'grep MODIFY events'
+EOT
+
+test_expect_success 'a watched ephemeral gets the event of a chmod, although it is old' - <<\EOT
+	fresh_mount posix,cache=64k &&
+	mount_for_now other posix &&
+	echo 1 >other/.ephemeral/member && sync m &&
+	watch events -e attrib m/member &&
+	ls -lR m/crowd >/dev/null &&
+	chmod 600 other/member && wait_for 10 'grep ATTRIB events'
+EOT
+
+test_expect_success 'a watched directory keeps its names for the comparison after a disconnection' - <<\EOT
+	start_proxy proxy && test_when_finished 'stop_proxy proxy' &&
+	make_tree /listed 1 3 &&
+	through_proxy () { mount_zkfs "$1" "$2" "$(cat proxy/addr)"; } &&
+	fresh_mount cache=64k,timeout=30 through_proxy &&
+	watch events -e delete m/listed/d0 &&
+	ls -lR m/crowd >/dev/null &&
+	stop_proxy proxy && zk delete /listed/d0/f1 && start_proxy proxy &&
+	wait_for 30 'grep "DELETE m/listed/d0/f1" events'
+EOT
+
+test_expect_success PRUNE 'watch=nodes: a reader of .zkfs/events misses nothing that was looked up' - <<\EOT
+	fresh_mount watch=nodes,cache=64k &&
+	make_tree /reported 1 1 && stat m/reported/d0/f0 &&
+	{ cat m/.zkfs/events >lines & } && reader=$! && test_when_finished "kill $reader; wait $reader || :" &&
+	wait_for 10 'status_of m pruning | grep ^off' &&
+	ls -lR m/crowd >/dev/null &&
+	zk set /reported/d0/f0 new && wait_for 10 'grep "CHANGED /reported/d0/f0" lines'
+EOT
+
+test_done
