@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <netinet/in.h>
@@ -13,6 +14,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/memory_limit.h"
 #include "src/base/workdir.h"
 #include "src/zk/opcode.h"
 
@@ -206,6 +208,17 @@ static void set_flags(const struct fs_options *options)
 		prepend_flag(mem_printf("-Dzookeeper.history.retain=%s", options->history_retain));
 }
 
+/* Besides its cache, a mount has its program, its buffers, its notifier and holes in its heap. */
+static void set_memory(const struct fs_options *options)
+{
+	enum { PROGRAM_SIZE = 4 << 20, HOLES_SHARE = 8 };
+	char *text = mem_printf("%" PRId64, PROGRAM_SIZE + options->cache_size +
+						    options->cache_size / HOLES_SHARE);
+
+	(void)setenv(MEMORY_LIMIT_MOUNT_VARIABLE, text, 1); /* fails without memory */
+	free(text);
+}
+
 void child_setup_init(struct child_setup *setup, const struct fs_options *options)
 {
 	*setup = (struct child_setup){
@@ -219,6 +232,7 @@ void child_setup_init(struct child_setup *setup, const struct fs_options *option
 	if (options->source_kind == FS_SOURCE_CONFIG && workdir_name() && !setup->enters_workdir)
 		workdir_stay(); /* the scripts could not get back there */
 	set_flags(options);
+	set_memory(options);
 	set_places(options->dir);
 	(void)unsetenv("SHELLOPTS"); /* xtrace would log passwords, and errexit end the scripts */
 }

@@ -40,15 +40,25 @@ static void write_baseline(const char *dir, const char *text)
 	free(path);
 }
 
+static bool is_about_at_most(int64_t size, int64_t size_max)
+{
+	return size - size / TOLERANCE_SHARE <= size_max;
+}
+
 /* A record from a time with more memory is cut to the present tree, and then written again. */
 static void parse_baseline(struct driver_budget *state, const char *text, int64_t tree_size)
 {
 	char *rest;
 	int64_t inherited_size = number_min(strtoll(text, &rest, 10), state->budget.size);
-	int64_t budget_size = strtoll(rest, NULL, 10);
+	int64_t budget_size = strtoll(rest, &rest, 10);
+	int64_t mount_size = strtoll(rest, NULL, 10);
 
-	state->has_baseline = budget_size > 0 &&
-			      budget_size - budget_size / TOLERANCE_SHARE <= state->budget.size;
+	if (budget_size > 0 && !is_about_at_most(state->mount_size, mount_size) &&
+	    is_about_at_most(budget_size, state->budget.size + state->mount_size)) {
+		state->budget.inherited_size = number_max(inherited_size, tree_size);
+		return;
+	}
+	state->has_baseline = budget_size > 0 && is_about_at_most(budget_size, state->budget.size);
 	state->budget.inherited_size =
 		state->has_baseline ? inherited_size : number_min(inherited_size, tree_size);
 }
@@ -78,8 +88,9 @@ static void update_baseline(struct driver *driver, int64_t tree_size)
 		return;
 	state->has_baseline = is_large;
 	if (is_large)
-		text = mem_printf("%" PRId64 " %" PRId64 "\n", state->budget.inherited_size,
-				  state->budget.size);
+		text = mem_printf("%" PRId64 " %" PRId64 " %" PRId64 "\n",
+				  state->budget.inherited_size, state->budget.size,
+				  state->mount_size);
 	else
 		state->budget.inherited_size = 0;
 	driver_change_file(driver, driver->data_path, text, write_baseline);
@@ -184,6 +195,19 @@ void driver_tend_budget(struct driver *driver)
 	apply(driver);
 }
 
+/* Resource limits apply to each process, so only the resident memory is shared with a mount. */
+static void leave_mount_its_share(struct driver_budget *state)
+{
+	const char *text = getenv(MEMORY_LIMIT_MOUNT_VARIABLE);
+	int64_t resident_size = (int64_t)state->limits.resident_size;
+	int64_t share =
+		number_min(number_max(text ? strtoll(text, NULL, 10) : 0, 0), resident_size / 2);
+
+	state->limits.resident_size -= (uint64_t)share;
+	state->mount_size = number_max(state->budget.size - (resident_size - share), 0);
+	state->budget.size -= state->mount_size;
+}
+
 void driver_begin_budget(struct driver *driver)
 {
 	const struct config *config = driver->config;
@@ -193,8 +217,10 @@ void driver_begin_budget(struct driver *driver)
 	state->limits = memory_limit_find();
 	state->budget.request_size_max = config->jute_maxbuffer_size;
 	state->budget.size = config->memory_mib_max < 0 ? 0 : (int64_t)size;
-	state->budget.clients_size_max =
-		memory_limit_for_clients(config->client_memory_mib_max, size);
+	if (config->memory_mib_max == 0)
+		leave_mount_its_share(state);
+	state->budget.clients_size_max = memory_limit_for_clients(config->client_memory_mib_max,
+								  size - (size_t)state->mount_size);
 	if (config->memory_mib_max == 0)
 		read_baseline(driver);
 	driver_tend_budget(driver);

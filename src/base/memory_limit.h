@@ -11,6 +11,9 @@
  */
 uint64_t memory_limit_of_cgroups(const char *list_path, const char *root);
 
+/* zkfs tells its own server in this variable how many bytes the mount may take. */
+#define MEMORY_LIMIT_MOUNT_VARIABLE "ZKFS_MOUNT_MEMORY"
+
 /* A limit that does not exist is UINT64_MAX. */
 struct memory_limits {
 	uint64_t resident_size; /* It is the machine's memory, or the cgroups' limit. */
