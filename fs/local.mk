@@ -11,6 +11,7 @@ fs_libfs_a_SOURCES = \
 	%D%/describe.c %D%/describe.h \
 	%D%/ending.c %D%/ending.h \
 	%D%/failover.c %D%/failover.h \
+	%D%/herd.c %D%/herd.h \
 	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/memory.c %D%/memory.h \

@@ -19,6 +19,7 @@
 #include "fs/events/inject.h"
 #include "fs/failover.h"
 #include "fs/file/file.h"
+#include "fs/herd.h"
 #include "fs/home.h"
 #include "fs/kernel.h"
 #include "fs/lock/contender.h"
@@ -71,6 +72,7 @@ struct mount {
 	struct home *home;
 	struct failover *failover;
 	struct memory *memory;
+	struct herd *herd;
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
@@ -465,6 +467,8 @@ static void on_event(const struct zk_client_event *event, void *data)
 			contenders_resume(&mount->fs); /* the event has used up the watch */
 	}
 	stale_note_event(mount->stale, event->zxid);
+	if (herd_delays(mount->herd, (enum zk_event_type)event->type, event->path))
+		return;
 	if (event->type != ZK_EVENT_PERSISTENT_WATCH_REMOVED) {
 		change_event(&mount->fs, (enum zk_event_type)event->type, event->path, event->zxid);
 		return;
@@ -704,6 +708,7 @@ static void init_fs(struct mount *mount)
 	client_want_offer(fs->client);
 	mount->home = home_new(fs, &client_options, &callbacks);
 	mount->failover = failover_new(fs, &client_options);
+	mount->herd = herd_new(fs);
 	if (options->stale_ms > 0)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
@@ -754,6 +759,7 @@ static void release(struct mount *mount)
 	stale_free(mount->stale);
 	file_discard_unfinished(fs);
 	client_free(fs->client);
+	herd_free(mount->herd);
 	inject_free(fs->inject);
 	change_free(fs->change);
 	lock_free_all(fs);
