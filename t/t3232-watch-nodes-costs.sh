@@ -1,6 +1,7 @@
 #!/bin/sh
-test_description='watch=nodes: an unlock wakes only the next waiter'
+test_description='watch=nodes: an unlock wakes only the next waiter, and no watch is left behind'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 
@@ -65,6 +66,21 @@ test_expect_success 'the entries of a locked directory are raised at once' - <<\
 	mkdir other/locked && long_queue /locked && mount_for_now m $options && ls m/locked &&
 	watch out -e create m/locked && zk create /locked/new x &&
 	wait_for 10 'grep "CREATE m/locked/new" out'
+EOT
+
+watches_on () {
+	four_letter "$server_port" wchp | grep -cx "$1"
+}
+
+# The mount hears of the file, and asks for its data watch, only after the file is gone.
+test_expect_success 'a file that is deleted while its watch is being set leaves no watch' - <<\EOT
+	zk create /brief && zk create /brief/kept x && mount_counted far $options &&
+	test_when_finished 'umount_zkfs far' && count_trips far ls far/brief &&
+	hold_replies far && zk set /brief/kept y && zk delete /brief/kept &&
+	count_trips far sync far && count_trips far sync far &&
+	test_equal 1 "$(watches_on /brief)" && test_equal 0 "$(watches_on /brief/kept)" &&
+	zk create /brief/kept again && wait_for 10 'test "$(cat far/brief/kept)" = again' &&
+	zk set /brief/kept last && wait_for 10 'test "$(cat far/brief/kept)" = last'
 EOT
 
 test_done

@@ -32,6 +32,7 @@
 #include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/list_limit.h"
+#include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
 /* A list that is asked for only because of its Stat has this limit. */
@@ -176,6 +177,27 @@ static int store_answer(const struct asking *asking, struct jute_reader *body, u
 	return 0;
 }
 
+static void ignore_reply(const struct zk_reply *reply, void *data)
+{
+}
+
+/*
+ * An EXISTS that came just after the deletion has left a watch that may never fire. It stays while
+ * a question in flight may arm the same watch for a new znode; that answer comes here too.
+ */
+static void remove_watch_of_missing(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = znode_path(znode);
+	struct zk_request request;
+
+	if ((znode->asked & (ASK_EXISTS | ASK_DATA)) || fs_is_root(fs, path) ||
+	    !zk_client_is_watching(client_session(fs->client), path, ZK_WATCHER_DATA))
+		return;
+	zk_request_remove_watches(&request, path, ZK_WATCHER_DATA);
+	request.connection_bound = true;
+	(void)client_submit(fs->client, &request, ignore_reply, NULL, NULL); /* or it stays */
+}
+
 /* A question that set a one-shot watch was answered. The watch is armed if the znode exists. */
 static void note_armed(struct fs *fs, struct znode *znode, enum question question, unsigned parts,
 		       int error, int32_t code)
@@ -186,6 +208,8 @@ static void note_armed(struct fs *fs, struct znode *znode, enum question questio
 		fs->znodes.on_seen(fs, znode, parts);
 	else if (code == ZK_NONODE && fs->znodes.on_seen)
 		fs->znodes.on_seen(fs, znode, 0);
+	if (code == ZK_NONODE)
+		remove_watch_of_missing(fs, znode);
 	if (!error && znode->readable && znode->armed != ZNODE_BOTH_WATCHES)
 		znode_arm(fs, znode_path(znode));
 	/* No parent is watched that would report the return of a deleted root. */
