@@ -29,6 +29,7 @@
 #include "fs/mountpoint.h"
 #include "fs/names/dir.h"
 #include "fs/names/virtual.h"
+#include "fs/refusal.h"
 #include "fs/replica.h"
 #include "fs/secure.h"
 #include "fs/stale.h"
@@ -73,6 +74,7 @@ struct mount {
 	struct failover *failover;
 	struct memory *memory;
 	struct herd *herd;
+	struct refusal *refusal;
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	enum phase phase;
@@ -324,6 +326,7 @@ static void on_lost(struct mount *mount)
 		return;
 	mount->fs.session_live = mount->fs.syncs_by_txn = false;
 	virtual_disconnected(&mount->fs);
+	refusal_connection_changed(mount->refusal);
 	if (mount->stale)
 		znode_stale_keep(&mount->fs);
 	else
@@ -345,6 +348,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	mount->fs.connection_count++;
 	mount->session_id = zk_client_session_id(client_session(mount->fs.client));
 	virtual_connected(&mount->fs);
+	refusal_connection_changed(mount->refusal);
 	if (mount->replica)
 		replica_forget_warning(mount->replica);
 	if (mount->setup == SETUP_WAITING && mount->phase < PHASE_CLOSING)
@@ -539,6 +543,8 @@ static char *explain_no_session(const struct mount *mount)
 		return mem_printf("the node of %s found no quorum within %d s%s%s; start the other "
 				  "servers, or mount with option 'bg' to wait without a limit",
 				  options->source, seconds, colon, why);
+	if (!advice)
+		advice = refusal_text(mount->refusal);
 	return mem_printf("no server of %s answered within %d s%s%s; %s", options->source, seconds,
 			  colon, why,
 			  advice ? advice : "is it running, and is this its clientPort?");
@@ -709,6 +715,7 @@ static void init_fs(struct mount *mount)
 	mount->home = home_new(fs, &client_options, &callbacks);
 	mount->failover = failover_new(fs, &client_options);
 	mount->herd = herd_new(fs);
+	mount->refusal = refusal_new(fs);
 	if (options->stale_ms > 0)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
@@ -760,6 +767,7 @@ static void release(struct mount *mount)
 	file_discard_unfinished(fs);
 	client_free(fs->client);
 	herd_free(mount->herd);
+	refusal_free(mount->refusal);
 	inject_free(fs->inject);
 	change_free(fs->change);
 	lock_free_all(fs);

@@ -99,6 +99,7 @@
  *	chroot       whether its root can be mounted
  *	stale        reads without a quorum
  *	failover     leaves a silent server early while a lock is held
+ *	refusal      finds out that a server refuses its connections
  *	herd         keeps an unlock from making every mount list the lock's file
  *	kernel       the FUSE session, and what it negotiates
  *	mount_flags  the options that the kernel enforces, and remount
