@@ -1,7 +1,9 @@
 /* The server examines itself regularly, and the view carries the result (zk/ensemble.h). */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
@@ -9,6 +11,7 @@
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_peers.h"
+#include "replica/driver/driver_ports.h"
 #include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
 #include "replica/peers/peers_loopback.h"
@@ -17,6 +20,8 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
+#include "src/base/siphash.h"
+#include "src/io/address.h"
 
 enum {
 	INTERVAL_MS = 1000,
@@ -84,6 +89,36 @@ static void add_settings(struct ensemble_checkup *result, const struct config *c
 		 auth_digest_name(config->auth.digest));
 	if (!config->reconfig_enabled)
 		add_voters(result, zab_members(zab));
+}
+
+/* ---- the addresses with the most connections ---- */
+
+/* A loopback address is another client on each machine. All releases must compute the same tag. */
+static uint16_t tag_of(const char *address)
+{
+	uint64_t key[2] = {0};
+	struct sockaddr_storage parsed;
+	struct utsname machine;
+
+	if (address_parse(address, 0, &parsed) == 0 &&
+	    address_is_loopback((const struct sockaddr *)&parsed) && uname(&machine) == 0)
+		key[0] =
+			siphash((const uint64_t[2]){0}, machine.nodename, strlen(machine.nodename));
+	return (uint16_t)siphash(key, address, strlen(address));
+}
+
+static void add_crowds(struct ensemble_crowds *crowds, const struct clients *clients)
+{
+	crowds->limit = (int32_t)number_max(clients->per_host_max, 0);
+	if (crowds->limit == 0)
+		return;
+	map_for_each (&clients->hosts, at) {
+		const struct client_host *host = map_item(at, struct client_host, entry);
+
+		if (host->count > crowds->largest[ENSEMBLE_CROWDS_MAX - 1].count)
+			ensemble_add_crowd(crowds, (struct ensemble_crowd){tag_of(host->address),
+									   host->count});
+	}
 }
 
 /* ---- the largest znodes ---- */
@@ -174,6 +209,7 @@ static void examine(struct driver_checkup *checkup)
 				     bytes_of_text(driver->peers->copy_warning.text));
 	warnings_find(&view, &result);
 	result.capacity = driver->plan.capacity;
+	add_crowds(&result.crowds, &driver->ports->clients);
 	driver_warn_of_keeper(driver, &result);
 	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)

@@ -113,6 +113,18 @@ void ensemble_add_setting(struct ensemble_checkup *checkup, struct bytes key, st
 	ensemble_set_text(setting->value, sizeof(setting->value), value);
 }
 
+void ensemble_add_crowd(struct ensemble_crowds *crowds, struct ensemble_crowd crowd)
+{
+	for (size_t i = 0; i < ENSEMBLE_CROWDS_MAX; i++) {
+		struct ensemble_crowd other = crowds->largest[i];
+
+		if (crowd.count <= other.count)
+			continue;
+		crowds->largest[i] = crowd;
+		crowd = other;
+	}
+}
+
 bool ensemble_set_diverged(struct ensemble_view *view, int64_t sid)
 {
 	struct ensemble_member *member = ensemble_find(view, sid);
@@ -198,10 +210,22 @@ const char *ensemble_state_name(enum ensemble_state state)
 
 /* ---- writing ---- */
 
+static void write_crowds(struct buf *buf, const struct ensemble_crowds *crowds)
+{
+	jute_write_int(buf, crowds->limit);
+	jute_write_int(buf, ENSEMBLE_CROWDS_MAX);
+	for (size_t i = 0; i < ENSEMBLE_CROWDS_MAX; i++) {
+		jute_write_int(buf, crowds->largest[i].tag);
+		jute_write_int(buf, crowds->largest[i].count);
+	}
+}
+
 /* Writes nothing if the checkup needs more than *left_size bytes. */
 static void write_checkup(struct buf *buf, const struct ensemble_checkup *checkup,
 			  size_t *left_size)
 {
+	bool has_crowds = checkup->crowds.limit > 0;
+	bool has_capacity = has_crowds || checkup->capacity.size_max > 0;
 	size_t begin = buf->size;
 
 	jute_write_int(buf, (int32_t)checkup->freshness);
@@ -215,12 +239,14 @@ static void write_checkup(struct buf *buf, const struct ensemble_checkup *checku
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].key));
 		jute_write_ustring(buf, bytes_of_text(checkup->settings[i].value));
 	}
-	if (checkup->data_check_ms > 0 || checkup->capacity.size_max > 0)
+	if (checkup->data_check_ms > 0 || has_capacity)
 		jute_write_long(buf, checkup->data_check_ms);
-	if (checkup->capacity.size_max > 0) {
+	if (has_capacity) {
 		jute_write_long(buf, checkup->capacity.bulk_size_max);
 		jute_write_long(buf, checkup->capacity.size_max);
 	}
+	if (has_crowds)
+		write_crowds(buf, &checkup->crowds);
 	if (buf->size - begin > *left_size)
 		buf_truncate(buf, begin);
 	*left_size -= buf->size - begin;
@@ -339,6 +365,18 @@ static struct ensemble_capacity read_capacity(struct jute_reader *reader)
 	return capacity;
 }
 
+static void read_crowds(struct jute_reader *reader, struct ensemble_crowds *crowds)
+{
+	int32_t limit = jute_read_int(reader);
+
+	crowds->limit = limit > 0 ? limit : 0;
+	for (int32_t left = jute_read_count(reader, 2 * sizeof(int32_t)); left > 0; left--) {
+		uint16_t tag = (uint16_t)jute_read_int(reader);
+
+		ensemble_add_crowd(crowds, (struct ensemble_crowd){tag, jute_read_int(reader)});
+	}
+}
+
 static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *checkup)
 {
 	checkup->freshness = (enum ensemble_freshness)read_enum(reader, ENSEMBLE_FRESHNESS_COUNT);
@@ -350,6 +388,8 @@ static void read_checkup(struct jute_reader *reader, struct ensemble_checkup *ch
 		checkup->data_check_ms = msec_max(read_age(reader), 0);
 	if (jute_left(reader) >= 2 * sizeof(int64_t))
 		checkup->capacity = read_capacity(reader);
+	if (jute_left(reader) >= 2 * sizeof(int32_t))
+		read_crowds(reader, &checkup->crowds);
 }
 
 static void read_member(struct jute_reader *outer, struct ensemble_member *member)

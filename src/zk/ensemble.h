@@ -25,6 +25,7 @@ enum {
 	ENSEMBLE_ADVICE_MAX = 8,
 	ENSEMBLE_WARNINGS_MAX = 10, /* of one member, as is the next */
 	ENSEMBLE_SETTINGS_MAX = 12,
+	ENSEMBLE_CROWDS_MAX = 4,
 	/* Sizes include the final '\0'. */
 	ENSEMBLE_ADDRESS_SIZE = 264,
 	ENSEMBLE_VERSION_SIZE = 64,
@@ -124,6 +125,21 @@ struct ensemble_capacity {
 	int64_t size_max;      /* All growth is refused here; 0 means that no limit is known. */
 };
 
+/* The connections of one client address. Its tag is too short to reveal it. */
+struct ensemble_crowd {
+	uint16_t tag;
+	int32_t count;
+};
+
+/* The addresses with the most connections to a member. */
+struct ensemble_crowds {
+	int32_t limit; /* maxClientCnxns; 0: there is none, or it is not known */
+	struct ensemble_crowd largest[ENSEMBLE_CROWDS_MAX]; /* by falling count; the rest is 0 */
+};
+
+/* Adds a crowd, unless all that are there are at least as large. */
+void ensemble_add_crowd(struct ensemble_crowds *crowds, struct ensemble_crowd crowd);
+
 /* A checkup is what a member has found out about itself. It never affects the grade. */
 struct ensemble_checkup {
 	enum ensemble_freshness freshness;
@@ -133,6 +149,7 @@ struct ensemble_checkup {
 	struct ensemble_setting settings[ENSEMBLE_SETTINGS_MAX];
 	msec_t data_check_ms; /* Its stored data last passed a check so long ago; 0 is unknown. */
 	struct ensemble_capacity capacity;
+	struct ensemble_crowds crowds;
 };
 
 bool ensemble_has_warning(const struct ensemble_checkup *checkup, const char *kind);
@@ -220,11 +237,11 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *
  *	checkup: int freshness | vector<ustring kind, ustring text> warnings |
  *	         vector<ustring key, ustring value> settings | long data check |
- *	         long bulk capacity | long capacity
+ *	         long bulk capacity | long capacity | int limit | vector<int tag, int count> crowds
  *
  * The view may end before or after the joiners, a member before its span or its checkup, and a
- * checkup after its settings or its data check. A checkup is left out if all of them together would
- * exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
+ * checkup after its settings, its data check or its capacity. A checkup is left out if all of them
+ * together would exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+/* ---- settings ---- */
+
 /* Returns NULL if the member has no value that can be compared. */
 static const char *value_of(const struct ensemble_member *member, const char *key)
 {
@@ -54,6 +56,70 @@ static void compare(const struct ensemble_view *view, const struct ensemble_sett
 	warnings->items[warnings->count++] = warning;
 }
 
+/* ---- connections ---- */
+
+static bool takes_clients(const struct ensemble_member *member)
+{
+	return member->state == ENSEMBLE_IN_SYNC || member->state == ENSEMBLE_LAGGING ||
+	       member->state == ENSEMBLE_SERVING;
+}
+
+/* How many connections of one address the others allow; ENSEMBLE_NOT_KNOWN: perhaps any number. */
+static int64_t limit_of_others(const struct ensemble_view *view,
+			       const struct ensemble_member *member)
+{
+	int64_t sum = 0;
+
+	for (size_t i = 0; i < view->member_count; i++) {
+		const struct ensemble_member *other = &view->members[i];
+
+		if (other == member || !takes_clients(other))
+			continue;
+		if (other->checkup.crowds.limit == 0)
+			return ENSEMBLE_NOT_KNOWN;
+		sum += other->checkup.crowds.limit;
+	}
+	return sum;
+}
+
+static int64_t count_connections(const struct ensemble_view *view, uint16_t tag)
+{
+	int64_t sum = 0;
+
+	for (size_t i = 0; i < view->member_count; i++) {
+		const struct ensemble_crowd *crowds = view->members[i].checkup.crowds.largest;
+
+		for (size_t j = 0; takes_clients(&view->members[i]) && j < ENSEMBLE_CROWDS_MAX; j++)
+			sum += crowds[j].tag == tag ? crowds[j].count : 0;
+	}
+	return sum;
+}
+
+static void look_at_crowds(const struct ensemble_view *view, const struct ensemble_member *member,
+			   struct ensemble_warnings *warnings)
+{
+	const struct ensemble_crowd *crowds = member->checkup.crowds.largest;
+	struct ensemble_warning warning = {.kind = "connections"};
+	int64_t limit = limit_of_others(view, member);
+
+	if (view->tolerated_failures < 1 || !takes_clients(member) || limit <= 0)
+		return;
+	for (size_t i = 0; i < ENSEMBLE_CROWDS_MAX && crowds[i].count > 0; i++) {
+		int64_t count = count_connections(view, crowds[i].tag);
+
+		if (count <= limit)
+			continue;
+		(void)snprintf(warning.text, sizeof(warning.text),
+			       "One address has %lld connections to the ensemble. If this server "
+			       "fails, the others accept only %lld of them. Raise maxClientCnxns.",
+			       (long long)count, (long long)limit); /* it fits */
+		warnings->items[warnings->count++] = warning;
+		return;
+	}
+}
+
+/* ---- all of them ---- */
+
 void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemble_member *member,
 			   struct ensemble_warnings *ret_warnings)
 {
@@ -66,6 +132,7 @@ void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemb
 		return;
 	for (size_t i = 0; i < checkup->setting_count; i++)
 		compare(view, &checkup->settings[i], ret_warnings);
+	look_at_crowds(view, member, ret_warnings);
 }
 
 size_t ensemble_count_warnings(const struct ensemble_view *view)

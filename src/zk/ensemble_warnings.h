@@ -4,13 +4,14 @@
 #include "src/zk/ensemble.h"
 
 /*
- * The warnings that are shown for a server: those of its checkup, and one of the kind "settings"
- * for each setting in which it differs from most members. The reader of a view compares the
- * settings, because under an Apache leader only a client can collect all checkups.
+ * The warnings that are shown for a server: those of its checkup, one of the kind "settings" for
+ * each setting in which it differs from most members, and one of the kind "connections" if the
+ * others could not take its clients. The reader of a view compares the members, because under an
+ * Apache leader only a client can collect all checkups.
  */
 struct ensemble_warnings {
 	size_t count;
-	struct ensemble_warning items[ENSEMBLE_WARNINGS_MAX + ENSEMBLE_SETTINGS_MAX];
+	struct ensemble_warning items[ENSEMBLE_WARNINGS_MAX + ENSEMBLE_SETTINGS_MAX + 1];
 };
 
 void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemble_member *member,

@@ -15,6 +15,7 @@ unit_tests += \
 	%D%/test-client-watches \
 	%D%/test-code \
 	%D%/test-connect-string \
+	%D%/test-ensemble-crowds \
 	%D%/test-jute \
 	%D%/test-past \
 	%D%/test-path \
