@@ -214,6 +214,7 @@ static void connect_to(struct client *client, size_t server_at)
 		.output_size_max = client->output_size_max,
 		.callbacks = &conn_callbacks,
 		.tls = server_at == 0 ? client->first_tls : client->tls,
+		.is_rationed = true,
 	};
 
 	ASSERT(!client->conn);

@@ -165,6 +165,8 @@ struct conn_options {
 	struct conn_budget *budget; /* It may be NULL. */
 	struct conn_pool *pool;     /* Only a listener may have one. */
 	bool takes_plain;           /* a listener's: who begins without TLS is served without */
+	/* A turn reads only a little, for an owner that has other work and can't defer frames. */
+	bool is_rationed;
 };
 
 enum {

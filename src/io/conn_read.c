@@ -12,6 +12,8 @@
 
 /* Closing so many sockets takes a few milliseconds. */
 enum { ENDS_PER_TURN = 256 };
+/* So many bytes are a few thousand watch events. */
+enum { RATION_SIZE = 2 * LOOP_READ_BUFFER_SIZE };
 /* A turn begins steps of TLS handshakes only for so long. One can take several milliseconds. */
 enum { HANDSHAKES_NS = 10 * 1000 * 1000 };
 
@@ -175,7 +177,8 @@ static void on_alloc(uv_handle_t *handle, size_t suggested_size, uv_buf_t *ret_b
 	size_t want;
 	void *at;
 
-	if (has_deferred_input(conn) || postpone_handshake(conn)) {
+	if (has_deferred_input(conn) || postpone_handshake(conn) ||
+	    (conn->options.is_rationed && conn->loop->rationed_size >= RATION_SIZE)) {
 		*ret_buf = uv_buf_init(NULL, 0); /* on_read gets UV_ENOBUFS. */
 		return;
 	}
@@ -251,6 +254,8 @@ static void on_read(uv_stream_t *stream, ssize_t size, const uv_buf_t *buf)
 		end_in_turn(conn, size == UV_EOF ? -ECONNRESET : (int)size);
 		return;
 	}
+	if (conn->options.is_rationed)
+		conn->loop->rationed_size += (size_t)size;
 	/* A lingering peer's bytes are taken from the kernel so that close sends no reset. */
 	if (conn->error || conn->state == CONN_LINGERING)
 		return;

@@ -51,6 +51,7 @@ static void before_blocking(uv_prepare_t *prepare)
 
 	loop->turn_count++;
 	loop->end_count = 0;
+	loop->rationed_size = 0;
 	loop->handshakes = (struct loop_handshakes){.round = loop->handshakes.round +
 							     !loop->handshakes.are_postponed};
 	do {
@@ -76,6 +77,7 @@ int loop_init(struct loop *loop)
 	loop->resolver = NULL;
 	loop->turn_count = 0;
 	loop->end_count = 0;
+	loop->rationed_size = 0;
 	loop->handshakes = (struct loop_handshakes){0};
 	loop->read_buffer = mem_alloc(LOOP_READ_BUFFER_SIZE);
 	err = uv_prepare_init(&loop->uv, &loop->prepare);

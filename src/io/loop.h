@@ -34,6 +34,7 @@ struct loop {
 	struct list orphans; /* of struct loop_orphan: see below */
 	bool again;
 	uint64_t turn_count;       /* It grows by one between two looks at the sockets. */
+	size_t rationed_size;      /* bytes that rationed connections have read in this turn */
 	unsigned end_count;        /* connections that their peers ended in this turn */
 	uint64_t conn_count;       /* connections that were ever connected */
 	struct resolver *resolver; /* NULL until a name is looked up (resolver.h) */
