@@ -208,6 +208,7 @@ static void miss(struct fs *fs, struct bytes path)
 {
 	struct ahead *ahead = &fs->ahead;
 	struct znode *earlier = ahead->first;
+	size_t window_max = fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode) + 1;
 
 	if (!earlier && ahead->credit < CREDIT_OF_NAME)
 		return;
@@ -216,10 +217,7 @@ static void miss(struct fs *fs, struct bytes path)
 		znode_unuse(fs, earlier);
 		return;
 	}
-	ahead->window = ahead->credit;
-	if (ahead->window > fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode))
-		ahead->window =
-			(unsigned)(fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode));
+	ahead->window = (unsigned)(ahead->credit < window_max ? ahead->credit : window_max);
 	ahead->credit /= 2;
 	ahead->pass_count = 0;
 	run_pass(fs);
