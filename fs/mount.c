@@ -13,7 +13,6 @@
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/request.h"
-#include "fs/core/znode_stale.h"
 #include "fs/ending.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -208,10 +207,12 @@ static void do_mount(struct mount *mount)
 static void finish_setup(struct mount *mount)
 {
 	mount->setup = SETUP_DONE;
-	if (mount->phase == PHASE_UNMOUNTED)
+	if (mount->phase == PHASE_UNMOUNTED) {
+		znode_start_over(&mount->fs);
 		do_mount(mount);
-	else if (!mount->fs.znodes.one_shot) /* change_use_one_shot has compared */
+	} else if (!mount->fs.znodes.one_shot) { /* change_use_one_shot has compared */
 		change_compare_all(&mount->fs);
+	}
 }
 
 static void use_one_shot(struct mount *mount)
@@ -327,10 +328,7 @@ static void on_lost(struct mount *mount)
 	mount->fs.session_live = mount->fs.syncs_by_txn = false;
 	virtual_disconnected(&mount->fs);
 	refusal_connection_changed(mount->refusal);
-	if (mount->stale)
-		znode_stale_keep(&mount->fs);
-	else
-		znode_forget_all(&mount->fs);
+	znode_note_loss(&mount->fs);
 	change_disconnected(&mount->fs);
 	file_disconnected(&mount->fs);
 	lock_connection_changed(&mount->fs);
@@ -341,8 +339,14 @@ static void on_lost(struct mount *mount)
 
 static void on_connected(struct mount *mount, bool new_session)
 {
+	bool compares =
+		mount->phase != PHASE_UNMOUNTED && !mount->fs.closing && mount->setup == SETUP_DONE;
+
 	/* Replies that were recalled after the loss tell of the past. */
-	znode_forget_all(&mount->fs);
+	if (compares)
+		znode_suspend(&mount->fs);
+	else
+		znode_forget_all(&mount->fs);
 	client_forget_error(mount->fs.client);
 	mount->fs.session_live = true;
 	mount->fs.connection_count++;
@@ -360,8 +364,10 @@ static void on_connected(struct mount *mount, bool new_session)
 		 (unsigned long long)mount->session_id, client_server(mount->fs.client));
 	lock_connection_changed(&mount->fs);
 	contenders_resume(&mount->fs);
-	if (!mount->fs.closing && mount->setup == SETUP_DONE)
+	if (compares && new_session)
 		change_compare_all(&mount->fs);
+	else if (compares)
+		change_catch_up(&mount->fs);
 }
 
 /* The client tells of older data when the session ends, or when the next one begins. */

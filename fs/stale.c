@@ -5,7 +5,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "fs/core/znode_stale.h"
 #include "fs/events/change.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -197,7 +196,7 @@ static void on_standby_advance(void *data)
 	if (zxid <= before)
 		return;
 	stale->zxid = zxid;
-	znode_stale_drop(fs);
+	znode_suspend(fs);
 	if (before == 0)
 		change_begins_at(fs, zxid);
 	else
@@ -218,7 +217,6 @@ static void begin_reading(struct stale *stale)
 	log_info("stale", "the session has no server: reads may be out of date");
 	stale->state = READING;
 	fs->is_stale = true;
-	change_save_lists(fs);
 	client_note_zxid(fs->client, stale->event_zxid);
 	client_begin_standby(fs->client, stale->source.servers, &stale->source.options, &callbacks);
 }
@@ -355,7 +353,7 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 static void forget_history(struct stale *stale)
 {
 	stale->zxid = stale->event_zxid = 0;
-	znode_stale_drop(stale->fs);
+	znode_suspend(stale->fs);
 	if (stale->fs->is_stale)
 		begin_waiting(stale);
 }
@@ -389,7 +387,7 @@ void stale_note_recall(struct stale *stale)
 {
 	if (!stale)
 		return;
-	znode_stale_drop(stale->fs);
+	znode_suspend(stale->fs);
 	begin_waiting(stale);
 	set_timer(stale);
 }

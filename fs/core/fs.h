@@ -186,6 +186,7 @@
  *	znode_ask.c     how it asks the server
  *	znode_impl.h    what the files of the cache share
  *	znode_acl.c     the ACLs in that cache
+ *	znode_era.c     what is left of it after a lost connection
  *	znode_fresh.c   how long the cache may be used
  *	znode_proof.c   renews the whole cache with one question to a zkfsd
  *	znode_limit.c   lists that are too large
@@ -205,6 +206,9 @@
  *	former       inodes of files that were replaced while they were open
  *	announced    what has been told of one znode
  *	compare      finds what was changed while the connection was lost
+ *	compare_names.c     the names of a directory, for that
+ *	compare_path.c      what the answer about one path means
+ *	compare_impl.h      what those three share
  *	inject       the queue of changes that the notifier repeats on the mount
  *	inject_answer.c     answers the notifier's own requests
  *	inject_queue.c      merges and queues its commands
@@ -241,6 +245,8 @@ struct fs {
 	bool (*is_behind)(const struct fs *fs, const struct node *dir);
 	/* A lookup is the first to find that a live node has another type: raise that. Or NULL. */
 	void (*on_retyped)(struct fs *fs, struct node *node);
+	/* A node is about to be detached. Or NULL. */
+	void (*on_detaching)(struct fs *fs, struct node *node);
 	/* It appends the lines of .zkfs/status that only fs/mount.c knows; or NULL. */
 	void (*print_status)(const struct fs *fs, struct buf *buf);
 	const char *root_path;        /* the chroot; "/" where there is none */

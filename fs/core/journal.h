@@ -13,6 +13,7 @@
  * inotify, it needs no inode and no notifier, and costs no request. The cache adds a path when
  *
  *  - an event or an own write outdates the znode;
+ *  - the server names it after a reconnection, or to renew the cache (src/zk/changed.h);
  *  - a reply shows a change that no event has reported;
  *  - a reply is about a znode whose changes no event will report, so that its reader asks again.
  *

@@ -35,6 +35,7 @@ fs_libfs_a_SOURCES += \
 	%D%/znode.c %D%/znode.h \
 	%D%/znode_acl.c \
 	%D%/znode_ask.c \
+	%D%/znode_era.c \
 	%D%/znode_fresh.c \
 	%D%/znode_impl.h \
 	%D%/znode_limit.c \

@@ -227,6 +227,8 @@ static void detach(struct fs *fs, struct node *node)
 void node_detach(struct fs *fs, struct node *node)
 {
 	ASSERT(!node_is_root(node));
+	if (fs->on_detaching)
+		fs->on_detaching(fs, node);
 	detach(fs, node);
 }
 

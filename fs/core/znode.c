@@ -10,10 +10,9 @@
 #include "fs/core/reply.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/client/client.h"
 #include "src/zk/path.h"
-
-enum { ZXID_OF_NOTHING = -1 }; /* no transaction has it */
 
 /* Most znodes have no children, and share this list. */
 static char no_children[1];
@@ -57,6 +56,8 @@ void znode_store_value(struct znode_cache *cache, struct znode *znode, struct va
 void znode_store_children(struct znode_cache *cache, struct znode *znode,
 			  const struct jute_strings *children)
 {
+	if (cache->on_relisting)
+		cache->on_relisting(list_item(cache, struct fs, znodes), znode);
 	cache->size -= memory_of(znode);
 	if (znode->children_memory != no_children)
 		free(znode->children_memory);
@@ -80,6 +81,7 @@ static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 	struct znode *znode = mem_zalloc(sizeof(*znode));
 
 	znode->path = bytes_dup(path);
+	znode->era = cache->eras.now;
 	znode->children = JUTE_STRINGS_NULL;
 	list_init(&znode->waiting);
 	list_init(&znode->arming);
@@ -174,8 +176,11 @@ bool znode_cache_shrink(struct fs *fs)
 static struct znode *entry_find(const struct fs *fs, struct bytes path)
 {
 	struct map_entry *found = map_find(&fs->znodes.by_path, path);
+	struct znode *znode = found ? map_item(found, struct znode, by_path) : NULL;
 
-	return found ? map_item(found, struct znode, by_path) : NULL;
+	if (znode)
+		znode_catch_up(fs, znode);
+	return znode;
 }
 
 struct znode *znode_entry(struct fs *fs, struct bytes path)
@@ -266,6 +271,9 @@ void znode_store_stat(struct znode_cache *cache, struct znode *znode, const stru
 	if (is_newer(znode, stat))
 		journal_add(&cache->journal, znode_path(znode));
 	date_list(znode, stat);
+	if (!zk_path_is_system(znode_path(znode)))
+		cache->witness_zxid =
+			number_max(cache->witness_zxid, number_max(stat->mzxid, stat->pzxid));
 	if (znode->stat.aversion != stat->aversion)
 		znode->readable = false;
 	znode->exists = true;
@@ -428,33 +436,4 @@ void znode_doubt(struct fs *fs, struct bytes path)
 	znode->readable = false;
 	znode->acl.is_known = false;
 	znode->known = znode->last_known = 0;
-}
-
-void znode_forget_all(struct fs *fs)
-{
-	znode_proof_forget(&fs->znodes);
-	journal_clear(&fs->znodes.journal);
-	map_for_each (&fs->znodes.by_path, at) {
-		struct znode *znode = map_item(at, struct znode, by_path);
-
-		znode->known = znode->last_known = 0;
-		znode->is_kept = false;
-		listing_drop(&fs->znodes, znode);
-		if (znode->use_count == 0 && !is_remembered(znode) && !znode_is_busy(znode))
-			entry_free(&fs->znodes, znode);
-	}
-}
-
-void znode_forget_zxids(struct fs *fs)
-{
-	map_for_each (&fs->znodes.by_path, at) {
-		struct znode *znode = map_item(at, struct znode, by_path);
-
-		znode_store_value(&fs->znodes, znode, NULL);
-		listing_drop(&fs->znodes, znode);
-		znode->children_pzxid = znode->unlistable.czxid = ZXID_OF_NOTHING;
-		znode->acl.is_known = false;
-		if (znode->announced)
-			znode->announced->mzxid = ZXID_OF_NOTHING;
-	}
 }

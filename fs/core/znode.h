@@ -9,6 +9,7 @@
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
+#include "src/zk/changed.h"
 #include "src/zk/jute.h"
 #include "src/zk/record.h"
 
@@ -25,7 +26,8 @@ struct zk_reply;
  *    before a reply that shows it (DataTree triggers the watches while it applies
  *    the txn).
  *  - A watch event makes it unknown, as does the loss of the connection, or a third
- *    of the session timeout without a byte from the server.
+ *    of the session timeout without a byte from the server. A part is known again if the
+ *    server says after a reconnection that it has not changed (znode_era.c).
  *  - A part that no watch covers (no READ permission; before the watch is set) is
  *    known only during the callbacks of the reply that brought it.
  *
@@ -148,6 +150,7 @@ struct znode {
 	} unlistable;             /* see znode_limit.c */
 	msec_t checked_ms;        /* loop time of the last reply about it */
 	unsigned checked_round;   /* the cache's round at that reply */
+	unsigned era;             /* the cache's when the entry was last looked up */
 	zxid_t checked_zxid;      /* the session's last zxid at that reply */
 	msec_t confirmed_ms;      /* loop time when the last question was sent that got a Stat */
 	unsigned confirmed_round; /* the cache's recent_round at its reply; 0: doubted since */
@@ -182,6 +185,8 @@ typedef void (*znode_seen_fn)(struct fs *fs, struct znode *znode, unsigned parts
 typedef void (*znode_answered_fn)(struct fs *fs, struct znode *znode);
 /* A getACL has shown another type, mode, owner or group, which no notice has reported. */
 typedef void (*znode_attrs_fn)(struct fs *fs, struct znode *znode);
+/* Its list of children is about to be replaced or dropped. */
+typedef void (*znode_relisting_fn)(struct fs *fs, struct znode *znode);
 /* The kernel begins to hold the znode's node. */
 typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 
@@ -189,11 +194,23 @@ typedef void (*znode_held_fn)(struct fs *fs, struct znode *znode);
 struct znode_proof {
 	bool is_known;
 	bool is_asked;
-	bool is_refused; /* the server of this connection does not know the question */
-	zxid_t zxid;     /* of the last such change */
+	bool is_refused;     /* the server of this connection does not know the question */
+	bool has_chain;      /* settled_zxid is valid */
+	zxid_t zxid;         /* the proof covers the entries that were read at this zxid or later */
+	zxid_t settled_zxid; /* the cache has taken all such changes up to this one */
+	uint64_t ids_hash;   /* of the connection that read those entries */
 	msec_t checked_ms;
 	unsigned checked_round;
 	uint64_t id;
+};
+
+/* See znode_era.c. */
+struct znode_eras {
+	unsigned now;
+	unsigned history_era;     /* the zxids of earlier eras count another history */
+	unsigned kept_round;      /* the last_known of an earlier round needs a resumed cache */
+	unsigned resumable_round; /* the cache has heard of all changes since this round */
+	bool is_resumed; /* also of those before this connection, or the one that was just lost */
 };
 
 struct znode_cache {
@@ -208,16 +225,19 @@ struct znode_cache {
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	struct znode_proof proof;
+	struct znode_eras eras;
+	zxid_t witness_zxid; /* of the latest change that a Stat has shown */
 	struct journal journal;
 	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
 	bool warned_of_exposure;
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;
-	size_t arming_count;           /* questions in flight that only arm watches */
-	znode_seen_fn on_seen;         /* one_shot: runs for each reply, before those who asked */
-	znode_held_fn on_held;         /* one_shot */
-	znode_attrs_fn on_attrs;       /* or NULL */
-	znode_answered_fn on_answered; /* runs after on_seen, before those who asked; or NULL */
+	size_t arming_count;             /* questions in flight that only arm watches */
+	znode_seen_fn on_seen;           /* one_shot: runs for each reply, before those who asked */
+	znode_held_fn on_held;           /* one_shot */
+	znode_attrs_fn on_attrs;         /* or NULL */
+	znode_relisting_fn on_relisting; /* or NULL */
+	znode_answered_fn on_answered;   /* runs after on_seen, before those who asked; or NULL */
 };
 
 void znode_cache_init(struct znode_cache *cache);
@@ -306,10 +326,6 @@ void znode_doubt(struct fs *fs, struct bytes path);
 void znode_check_again(struct fs *fs);
 /* Nothing is recent until the server has been asked about it again. */
 void znode_end_recent(struct fs *fs);
-/* Forget all parts of all znodes: the connection is lost. */
-void znode_forget_all(struct fs *fs);
-/* The servers count another history now: no zxid tells that something is the same. */
-void znode_forget_zxids(struct fs *fs);
 
 /* One-shot watches: an event has used these up, and nothing is known of the znode any more. */
 void znode_disarm(struct fs *fs, struct bytes path, unsigned watches);
@@ -355,6 +371,23 @@ struct znode *znode_of_hash(const struct fs *fs, uint64_t hash);
 void znode_acl_ask(struct fs *fs, struct znode *znode);
 void znode_acl_check(struct znode *znode);
 void znode_acl_drop(struct znode_cache *cache, struct znode *znode);
+
+/* ---- znode_era.c: no call walks the entries ---- */
+
+/* The connection is lost. Nothing is known, but see fs/core/znode_stale.h. */
+void znode_note_loss(struct fs *fs);
+/* A server shows a newer state. Nothing older is used, unless znode_resume follows. */
+void znode_suspend(struct fs *fs);
+/* The server has named a znode that has changed without an event. */
+void znode_outdate(struct fs *fs, const struct zk_changed_znode *changed);
+/* It has named all since the connection was lost, so the other entries hold again. */
+void znode_resume(struct fs *fs);
+/* It can't name them, or the watch is new: only what this connection has read may ever resume. */
+void znode_start_over(struct fs *fs);
+/* Forget all parts of all znodes for good. */
+void znode_forget_all(struct fs *fs);
+/* The same, and the servers count another history now: no zxid tells that something is the same. */
+void znode_forget_zxids(struct fs *fs);
 
 /* ---- znode_limit.c ---- */
 

@@ -269,6 +269,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	int32_t code = ZK_CONNECTIONLOSS;
 	int error;
 
+	znode_catch_up(fs, znode);
+	znode->last_known = znode_last_known(fs, znode);
 	fs->znodes.arming_count -= asking->is_arming;
 	znode->asked &= ~(unsigned)question;
 	if (reply->outcome == ZK_OUTCOME_LATE) {

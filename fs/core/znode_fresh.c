@@ -10,7 +10,7 @@ bool znode_is_covered(const struct fs *fs, const struct znode *znode)
 		fs->znodes.watched || (fs->znodes.one_shot && znode->armed == ZNODE_BOTH_WATCHES);
 
 	return fs->session_live && is_watched && znode->exists && znode->readable &&
-	       znode->acl.is_known && !root_is_link(fs, znode);
+	       znode->acl.is_known && !root_is_link(fs, znode) && znode_is_current(fs, znode);
 }
 
 void znode_check_again(struct fs *fs)
@@ -29,7 +29,9 @@ void znode_note_checked(const struct fs *fs, struct znode *znode)
 {
 	znode->checked_ms = loop_now_ms(fs->loop);
 	znode->checked_round = fs->znodes.round;
-	znode->checked_zxid = zk_client_last_zxid(client_session(fs->client));
+	/* Without a connection, the reply is a recalled one or the standby's. */
+	znode->checked_zxid = fs->session_live ? zk_client_last_zxid(client_session(fs->client))
+					       : ZXID_OF_NOTHING;
 }
 
 void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked_ms)

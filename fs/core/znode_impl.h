@@ -5,6 +5,8 @@
 
 /* What znode.c offers to the other files of the cache. */
 
+enum { ZXID_OF_NOTHING = -1 }; /* no transaction has it */
+
 /* A caller of znode_get that waits for the server. */
 struct asker {
 	struct list link; /* in znode->waiting */
@@ -35,6 +37,15 @@ void znode_store_children(struct znode_cache *cache, struct znode *znode,
 void znode_store_stat(struct znode_cache *cache, struct znode *znode, const struct zk_stat *stat);
 void znode_store_missing(struct fs *fs, struct znode *znode);
 
+/* ---- znode_era.c ---- */
+
+/* Forget what the eras since its last lookup have made unknown. Each search does this. */
+void znode_catch_up(const struct fs *fs, struct znode *znode);
+/* Whether that would forget nothing. */
+bool znode_is_current(const struct fs *fs, const struct znode *znode);
+/* Its last_known, or 0 if events may have been missed since. */
+unsigned znode_last_known(const struct fs *fs, const struct znode *znode);
+
 /* ---- znode_fresh.c ---- */
 
 /* A reply about the znode has just come. */
@@ -53,7 +64,11 @@ void znode_note_unlistable(struct znode *znode, bool was_withheld);
 void znode_proof_renew(struct fs *fs, const struct znode *znode);
 /* Whether the last proof counts as a reply about the znode. */
 bool znode_proof_covers(const struct fs *fs, const struct znode *znode);
-/* A proof holds for one connection. */
+/* Ask a zkfsd for the first proof of a chain. */
+void znode_proof_begin(struct fs *fs);
+/* A proof holds for one connection, but the next one may continue its chain. */
+void znode_proof_suspend(struct znode_cache *cache);
+/* End the chain too. */
 void znode_proof_forget(struct znode_cache *cache);
 
 #endif

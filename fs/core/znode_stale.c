@@ -1,28 +1,8 @@
 #include "fs/core/znode_stale.h"
 
 #include "fs/core/fs.h"
-#include "fs/core/listing.h"
 #include "fs/core/root.h"
-
-void znode_stale_keep(struct fs *fs)
-{
-	map_for_each (&fs->znodes.by_path, at) {
-		struct znode *znode = map_item(at, struct znode, by_path);
-
-		znode->known = 0;
-		znode->is_kept = znode->last_known != 0;
-		listing_drop(&fs->znodes, znode);
-	}
-}
-
-void znode_stale_drop(struct fs *fs)
-{
-	map_for_each (&fs->znodes.by_path, at) {
-		struct znode *znode = map_item(at, struct znode, by_path);
-
-		znode->known = znode->last_known = 0;
-	}
-}
+#include "fs/core/znode_impl.h"
 
 bool znode_stale_is_alone(const struct fs *fs)
 {
@@ -31,7 +11,7 @@ bool znode_stale_is_alone(const struct fs *fs)
 
 bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 {
-	unsigned parts = znode->last_known;
+	unsigned parts = znode_last_known(fs, znode);
 
 	/* Memory may have been needed, or the ACL may have changed. */
 	if (!znode->value || !znode->readable)

@@ -6,13 +6,8 @@
 /*
  * With the option stale, the cache answers while no server does. It gives a part of a znode as a
  * server last showed it, unless an event has reported a change of that part since. It never says
- * that a znode is missing.
+ * that a znode is missing. znode_suspend ends this for all entries.
  */
-
-/* The connection is lost. As with znode_forget_all nothing is known, but the entries are kept. */
-void znode_stale_keep(struct fs *fs);
-/* A server has shown a newer state: what was kept may contradict it. */
-void znode_stale_drop(struct fs *fs);
 
 /* Whether the mount is stale and has no server at all. */
 bool znode_stale_is_alone(const struct fs *fs);

@@ -289,6 +289,7 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		change_one_shot_event(fs, type, path);
 		return;
 	}
+	compare_event(fs->change->compare, zxid);
 	if ((type == ZK_EVENT_NODE_CREATED || type == ZK_EVENT_NODE_DELETED) &&
 	    !fs_is_root(fs, path))
 		listing_event(fs, path, type == ZK_EVENT_NODE_CREATED);
@@ -325,14 +326,15 @@ void change_begins_at(struct fs *fs, zxid_t zxid)
 	compare_from(fs->change->compare, zxid);
 }
 
-void change_save_lists(struct fs *fs)
-{
-	compare_save_lists(fs->change->compare);
-}
-
 void change_compare_all(struct fs *fs)
 {
-	compare_begin(fs->change->compare);
+	compare_begin(fs->change->compare, false);
+	inject_resume(fs);
+}
+
+void change_catch_up(struct fs *fs)
+{
+	compare_begin(fs->change->compare, true);
 	inject_resume(fs);
 }
 
@@ -380,6 +382,16 @@ static void on_answered(struct fs *fs, struct znode *znode)
 	former_answered(fs, znode);
 }
 
+static void on_detaching(struct fs *fs, struct node *node)
+{
+	compare_detaching(fs->change->compare, node);
+}
+
+static void on_relisting(struct fs *fs, struct znode *znode)
+{
+	compare_relisting(fs->change->compare, znode);
+}
+
 struct change *change_new(struct fs *fs)
 {
 	struct change *change = mem_zalloc(sizeof(*change));
@@ -389,6 +401,8 @@ struct change *change_new(struct fs *fs)
 	change->compare = compare_new(fs, on_difference, fs);
 	change->moves = moves_new(fs);
 	fs->on_retyped = change_retype;
+	fs->on_detaching = on_detaching;
+	fs->znodes.on_relisting = on_relisting;
 	fs->znodes.on_attrs = change_raise_found_attrs;
 	fs->znodes.on_answered = on_answered;
 	return change;
@@ -400,6 +414,8 @@ void change_free(struct change *change)
 
 	if (!change)
 		return;
+	change->fs->on_detaching = NULL;
+	change->fs->znodes.on_relisting = NULL;
 	while ((entry = map_first(&change->own))) {
 		struct own *own = map_item(entry, struct own, by_path);
 

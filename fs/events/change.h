@@ -72,11 +72,11 @@ void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, b
 void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path,
 		       struct bytes real_path, zxid_t zxid);
 
-/* The connection is back: compare what the kernel holds with the server, raise differences. */
+/* Compare all that the kernel holds with the server, and raise the differences. */
 void change_compare_all(struct fs *fs);
+/* The session is back: do that only for what has changed, if the server can tell. */
+void change_catch_up(struct fs *fs);
 bool change_is_comparing(const struct fs *fs);
-/* Reads go on without a connection: compare_save_lists. */
-void change_save_lists(struct fs *fs);
 /* The first state that the mount shows is that of zxid: only later changes are differences. */
 void change_begins_at(struct fs *fs, zxid_t zxid);
 /* The connection is lost: the kernel must drop the attributes that it has cached. */

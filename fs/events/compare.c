@@ -1,578 +1,398 @@
-#include "fs/events/compare.h"
+#include "fs/events/compare_impl.h"
 
 #include <stdlib.h>
-#include <string.h>
 
-#include "fs/core/fs.h"
-#include "fs/events/change_impl.h"
-#include "fs/events/inject.h"
-#include "src/base/list.h"
+#include "fs/core/name.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/client/client.h"
+#include "src/zk/changed.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
-/* A path to be compared; in compare->waiting until it is asked for. */
-struct item {
-	struct list link;
-	struct map_entry by_path; /* in compare->saved */
-	struct compare *compare;
-	unsigned round;
-	char *path;
-	bool is_name; /* a name in a live directory; else a live node */
-	bool was_known;
-	bool is_dir;
-	zxid_t czxid;             /* of the node */
-	struct jute_strings list; /* of the directory's children, as known before */
-	void *list_memory;
-	struct names *names; /* of a directory whose list has come; or NULL */
-};
+static void advance(struct compare *compare);
 
-/* A note about a path; each map of notes uses some of the fields. */
-struct note {
-	struct map_entry by_path;
-	unsigned told; /* events, as 1 << enum zk_event_type */
-	/* The outcome of own writes; zxid 0: not known. */
-	bool is_gone;
-	bool is_made; /* with czxid */
-	zxid_t czxid;
-	zxid_t mzxid;
-	char path[];
-};
-
-struct compare {
-	struct fs *fs;
-	compare_difference_fn on_difference;
-	void *data;
-	zxid_t seen_zxid;
-	unsigned round; /* answers of an interrupted round are ignored */
-	bool complete;  /* no comparison is under way */
-	struct list waiting;
-	struct list asked;
-	struct map saved;   /* items with the lists of compare_save_lists */
-	size_t in_flight;   /* items in asked */
-	struct map deleted; /* notes of ends that were told */
-	struct map own;     /* of own writes during a comparison */
-	struct map told;    /* of events that were told during a comparison */
-};
-
-static void ask_next(struct compare *compare);
-static void names_free(struct names *names);
-
-static struct item *item_new(struct compare *compare, const char *path)
+static const struct zk_client *session_of(const struct compare *compare)
 {
-	struct item *item = mem_zalloc(sizeof(*item));
-
-	list_init(&item->link);
-	item->compare = compare;
-	item->round = compare->round;
-	item->path = mem_strdup(path);
-	item->list = JUTE_STRINGS_NULL;
-	return item;
+	return client_session(compare->fs->client);
 }
 
-static void item_free(struct item *item)
+/* ---- questions in flight ---- */
+
+static void note_asked(struct compare_item *item)
 {
+	item->round = item->compare->round;
 	list_remove(&item->link);
-	free(item->path);
-	free(item->list_memory);
-	names_free(item->names);
-	free(item);
+	list_append(&item->compare->asked, &item->link);
+	item->compare->in_flight++;
 }
 
-/* An answer has come: free the item, and ask for the next one. */
-static void item_done(struct item *item)
+static bool is_of_this_round(const struct compare_item *item)
+{
+	return item->round == item->compare->round;
+}
+
+static void note_answered(struct compare_item *item)
 {
 	struct compare *compare = item->compare;
 
-	item_free(item);
+	compare_item_free(item);
 	compare->in_flight--;
-	ask_next(compare);
+	advance(compare);
 }
 
-static void tell(struct compare *compare, enum zk_event_type type, const char *path)
-{
-	compare->on_difference(compare->data, type, bytes_of_text(path));
-}
-
-/* ---- notes ---- */
-
-static struct note *note_find(const struct map *notes, struct bytes path)
-{
-	struct map_entry *entry = map_find(notes, path);
-
-	return entry ? map_item(entry, struct note, by_path) : NULL;
-}
-
-static void note_drop(struct map *notes, struct note *note)
-{
-	map_remove(notes, &note->by_path);
-	free(note);
-}
-
-static void notes_clear(struct map *notes)
-{
-	map_for_each (notes, at)
-		note_drop(notes, map_item(at, struct note, by_path));
-}
-
-static struct note *note_get(struct map *notes, struct bytes path)
-{
-	struct note *note = note_find(notes, path);
-
-	if (note)
-		return note;
-	if (notes->count >= COMPARE_NOTES_MAX)
-		note_drop(notes, map_item(map_first(notes), struct note, by_path));
-	note = mem_zalloc(sizeof(*note) + bytes_size(path) + 1);
-	memcpy(note->path, path.data, bytes_size(path));
-	map_insert(notes, &note->by_path, bytes_of_text(note->path));
-	return note;
-}
-
-/* ---- own writes ---- */
-
-void compare_own(struct compare *compare, enum zk_event_type kind, struct bytes path,
-		 const struct zk_stat *stat)
-{
-	struct note *own;
-
-	if (compare->complete)
-		return;
-	own = note_get(&compare->own, path);
-	if (kind != ZK_EVENT_NODE_DATA_CHANGED) {
-		own->is_gone = kind == ZK_EVENT_NODE_DELETED;
-		own->is_made = kind == ZK_EVENT_NODE_CREATED;
-		own->czxid = stat ? stat->czxid : 0;
-	}
-	own->mzxid = stat ? stat->mzxid : 0;
-}
-
-static bool is_gone_by_us(const struct compare *compare, struct bytes path)
-{
-	const struct note *own = note_find(&compare->own, path);
-
-	return own && own->is_gone;
-}
-
-static bool is_made_by_us(const struct compare *compare, struct bytes path,
-			  const struct zk_stat *stat)
-{
-	const struct note *own = note_find(&compare->own, path);
-
-	return own && own->is_made && (own->czxid == 0 || own->czxid == stat->czxid);
-}
-
-static bool is_changed_by_us(const struct compare *compare, struct bytes path,
-			     const struct zk_stat *stat)
-{
-	const struct note *own = note_find(&compare->own, path);
-
-	return own && !own->is_gone && (own->mzxid == 0 || own->mzxid == stat->mzxid);
-}
-
-/* ---- events during a comparison ---- */
-
-void compare_told(struct compare *compare, enum zk_event_type type, struct bytes path)
-{
-	if (!compare->complete)
-		note_get(&compare->told, path)->told |= 1u << type;
-}
-
-static bool has_event(const struct compare *compare, enum zk_event_type type, struct bytes path)
-{
-	const struct note *note = note_find(&compare->told, path);
-
-	return note && (note->told & 1u << type);
-}
-
-/* ---- the names of a directory ---- */
-
-/* The names of a list as a map; they point into the list. */
-struct name_set {
-	struct map names;
-	struct map_entry *memory;
-};
-
-static void name_set_init(struct name_set *set, const struct jute_strings *list)
-{
-	struct bytes name;
-	size_t count = 0;
-
-	map_init(&set->names);
-	set->memory =
-		mem_zalloc((list->count > 0 ? (size_t)list->count : 0) * sizeof(struct map_entry));
-	for (size_t at = 0; jute_strings_next(list, &at, &name);)
-		if (!map_find(&set->names, name))
-			map_insert(&set->names, &set->memory[count++], name);
-}
-
-static void name_set_release(struct name_set *set)
-{
-	map_release(&set->names);
-	free(set->memory);
-}
-
-/*
- * The names of a directory are compared one by one, for which it waits once more:
- * there may be many.
- */
-struct names {
-	struct name_set before;
-	struct jute_strings now;
-	void *now_memory;
-	size_t at;
-};
-
-static void names_free(struct names *names)
-{
-	if (!names)
-		return;
-	name_set_release(&names->before);
-	free(names->now_memory);
-	free(names);
-}
-
-static void tell_gone(const struct item *item, const struct jute_strings *now)
+/* The next round may not find the path again, if its node is gone by then. */
+static void ask_again(struct compare_item *item)
 {
 	struct compare *compare = item->compare;
-	struct name_set now_set;
-	struct bytes name;
 
-	name_set_init(&now_set, now);
-	for (size_t at = 0; jute_strings_next(&item->list, &at, &name);) {
-		char *text = zk_path_join(bytes_of_text(item->path), name);
-		struct bytes path = bytes_of_text(text);
-
-		/* The comparison of a live node tells of its end. */
-		if (!map_find(&now_set.names, name) && !map_find(&compare->deleted, path) &&
-		    !is_gone_by_us(compare, path) && !node_of_path(compare->fs, path))
-			tell(compare, ZK_EVENT_NODE_DELETED, text);
-		free(text);
-	}
-	name_set_release(&now_set);
-}
-
-static void begin_names(struct item *item, const struct jute_strings *now)
-{
-	struct names *names = mem_zalloc(sizeof(*names));
-
-	name_set_init(&names->before, &item->list);
-	names->now = *now;
-	names->now_memory = mem_dup(now->encoded.data, bytes_size(now->encoded));
-	names->now.encoded.data = names->now_memory;
-	item->names = names;
-}
-
-/* The next name to ask for, as an item; NULL at the end. Live nodes are compared by themselves. */
-static struct item *next_name(struct item *dir)
-{
-	struct names *names = dir->names;
-	struct bytes name;
-
-	while (jute_strings_next(&names->now, &names->at, &name)) {
-		char *path = zk_path_join(bytes_of_text(dir->path), name);
-		struct item *item = NULL;
-
-		if (!node_of_path(dir->compare->fs, bytes_of_text(path))) {
-			item = item_new(dir->compare, path);
-			item->is_name = true;
-			item->was_known = map_find(&names->before.names, name);
-		}
-		free(path);
-		if (item)
-			return item;
-	}
-	return NULL;
-}
-
-/*
- * With one-shot watches, the server tells of changed values itself when those are
- * set again; without inotify, nobody is told.
- */
-static bool has_watched_values(const struct compare *compare, const struct zk_stat *stat)
-{
-	return stat->num_children > 0 && !compare->fs->znodes.one_shot &&
-	       !inject_off_reason(compare->fs);
-}
-
-static void on_list(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct item *item = data;
-	struct compare *compare = item->compare;
-	bool has_changed;
-
-	if (item->round != compare->round || code != ZK_OK) {
-		item_done(item);
-		return;
-	}
-	has_changed = znode->stat.pzxid > compare->seen_zxid;
-	if (has_changed)
-		tell_gone(item, &znode->children);
-	if (!has_changed && !has_watched_values(compare, &znode->stat)) {
-		item_done(item);
-		return;
-	}
-	begin_names(item, &znode->children);
 	list_remove(&item->link);
-	list_prepend(&compare->waiting, &item->link);
+	list_append(&compare->waiting, &item->link);
 	compare->in_flight--;
-	ask_next(compare);
-}
-
-/* ---- one path ---- */
-
-static bool is_changed(const struct item *item, const struct zk_stat *stat)
-{
-	const struct compare *compare = item->compare;
-	struct bytes path = bytes_of_text(item->path);
-
-	return stat->mzxid > compare->seen_zxid && !is_changed_by_us(compare, path, stat) &&
-	       !has_event(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
-}
-
-/*
- * A setACL has no zxid, so only the trace of its notice (src/zk/rename_marker.h) dates it. A lock
- * or a child leaves the same trace, and an ephemeral has none.
- */
-static bool may_have_new_attrs(const struct compare *compare, const struct znode *znode)
-{
-	return znode->stat.aversion > 0 && znode->attrs.has &&
-	       (znode->stat.pzxid > compare->seen_zxid || znode->stat.ephemeral_owner);
-}
-
-static void compare_name(const struct item *item, int32_t code, struct znode *znode)
-{
-	struct compare *compare = item->compare;
-	struct bytes path = bytes_of_text(item->path);
-
-	if (code != ZK_OK)
-		return;
-	if (znode->stat.czxid <= compare->seen_zxid) {
-		if (is_changed(item, &znode->stat))
-			tell(compare, ZK_EVENT_NODE_DATA_CHANGED, item->path);
-		if (may_have_new_attrs(compare, znode))
-			change_raise_found_attrs(compare->fs, znode);
-		return;
-	}
-	if (is_made_by_us(compare, path, &znode->stat) ||
-	    has_event(compare, ZK_EVENT_NODE_CREATED, path))
-		return;
-	if (item->was_known && !map_find(&compare->deleted, path))
-		tell(compare, ZK_EVENT_NODE_DELETED, item->path);
-	tell(compare, ZK_EVENT_NODE_CREATED, item->path);
-}
-
-/* With a note, as the node may be detached by the time that its name's turn comes. */
-static void tell_of_node(const struct item *item, enum zk_event_type type)
-{
-	compare_told(item->compare, type, bytes_of_text(item->path));
-	tell(item->compare, type, item->path);
-}
-
-/* Tell that a live node is gone; false if that was told already, or done by this mount. */
-static bool compare_node_gone(const struct item *item)
-{
-	struct bytes path = bytes_of_text(item->path);
-
-	if (is_gone_by_us(item->compare, path) ||
-	    has_event(item->compare, ZK_EVENT_NODE_DELETED, path))
-		return false;
-	tell_of_node(item, ZK_EVENT_NODE_DELETED);
-	return true;
-}
-
-static void compare_node(const struct item *item, const struct znode *znode)
-{
-	struct compare *compare = item->compare;
-	struct bytes path = bytes_of_text(item->path);
-	const struct zk_stat *stat = &znode->stat;
-
-	if (item->czxid && stat->czxid != item->czxid && !is_made_by_us(compare, path, stat)) {
-		/* After a missed DELETED, the CREATED must come last, even if it was told. */
-		if (compare_node_gone(item) || !has_event(compare, ZK_EVENT_NODE_CREATED, path))
-			tell_of_node(item, ZK_EVENT_NODE_CREATED);
-	} else if (is_changed(item, stat) ||
-		   (!item->is_dir && znode_is_shown_as_dir(compare->fs, znode))) {
-		tell_of_node(item, ZK_EVENT_NODE_DATA_CHANGED);
-	}
-}
-
-/* Watchers keep the root when it is deleted, so they need an event for each of its names. */
-static void compare_root_gone(const struct item *item)
-{
-	tell_gone(item, &JUTE_STRINGS_NULL);
-	tell(item->compare, ZK_EVENT_NODE_DELETED, item->path);
+	advance(compare);
 }
 
 static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 {
-	struct item *item = data;
-	struct compare *compare = item->compare;
+	struct compare_item *item = data;
+	struct bytes path = bytes_of_text(item->path);
 
-	if (item->round != compare->round) {
-		item_done(item);
+	if (!is_of_this_round(item)) {
+		ask_again(item);
 		return;
 	}
-	if (item->is_name)
-		compare_name(item, code, znode);
-	else if (code == ZK_NONODE && fs_is_root(compare->fs, bytes_of_text(item->path)))
-		compare_root_gone(item);
-	else if (code == ZK_NONODE)
-		(void)compare_node_gone(item);
-	else if (code == ZK_OK)
-		compare_node(item, znode);
-	if (item->is_dir && code == ZK_OK)
-		znode_get(compare->fs, bytes_of_text(item->path), ZNODE_STAT | ZNODE_CHILDREN,
-			  on_list, item);
+	if (code == ZK_NONODE && fs_is_root(item->compare->fs, path))
+		compare_begin_names(item->compare, path, NULL);
 	else
-		item_done(item);
+		compare_answer(item, code, znode);
+	note_answered(item);
 }
 
-/* The next item to ask for; NULL at the end. */
-static struct item *next_item(struct compare *compare)
+static void ask(struct compare_item *item)
 {
-	for (struct list *at; (at = list_first(&compare->waiting));) {
-		struct item *item = list_item(at, struct item, link);
-		struct item *name;
+	struct fs *fs = item->compare->fs;
+	struct bytes path = bytes_of_text(item->path);
+	const struct znode *znode = znode_peek(fs, path);
 
-		if (!item->names) {
-			list_remove(at);
-			return item;
-		}
-		name = next_name(item);
-		if (name)
-			return name;
-		item_free(item);
-	}
-	return NULL;
+	item->lacks_attrs = !znode || !znode->attrs_czxid;
+	note_asked(item);
+	if (item->is_name)
+		znode_get(fs, path, ZNODE_STAT, on_znode, item);
+	else
+		znode_get_shown(fs, path, on_znode, item);
 }
 
-static void ask_next(struct compare *compare)
+static struct compare_item *add_node(struct compare *compare, const struct node *node)
 {
-	struct item *item;
+	struct compare_item *item = compare_add(compare, bytes_of_text(node->path));
 
-	while (compare->in_flight < COMPARE_FLIGHT_MAX && (item = next_item(compare))) {
-		list_append(&compare->asked, &item->link);
-		compare->in_flight++;
-		if (item->is_name)
-			znode_get(compare->fs, bytes_of_text(item->path), ZNODE_STAT, on_znode,
-				  item);
-		else
-			znode_get_shown(compare->fs, bytes_of_text(item->path), on_znode, item);
+	item->czxid = node->czxid;
+	item->is_dir = node->kind == NODE_DIR;
+	return item;
+}
+
+/* ---- the walk ---- */
+
+static void begin_walk(struct compare *compare)
+{
+	compare->phase = COMPARE_NODES;
+	map_cursor_begin(&compare->cursor, &compare->fs->nodes.by_id);
+	if (compare->fs->session_live)
+		znode_start_over(compare->fs);
+}
+
+static void end_visits(struct compare *compare)
+{
+	map_cursor_end(&compare->cursor);
+	compare->visited_nodeid = compare->end_nodeid;
+	compare->phase = COMPARE_NAMES;
+}
+
+static void visit_next_node(struct compare *compare)
+{
+	struct map_entry *entry = map_cursor_take(&compare->cursor);
+	const struct node *node = entry ? node_of_slot(compare->fs, node_slot_at(entry)) : NULL;
+
+	if (!node || node->nodeid >= compare->end_nodeid) {
+		end_visits(compare);
+		return;
 	}
-	if (compare->in_flight == 0) {
-		compare->complete = true;
-		notes_clear(&compare->own);
-		notes_clear(&compare->told);
+	compare->visited_nodeid = node->nodeid;
+	if (!compare_takes_node(compare, node) || !add_node(compare, node)->is_dir)
+		return;
+	compare->dirs = mem_grow(compare->dirs, compare->dir_count, &compare->dir_capacity,
+				 sizeof(*compare->dirs));
+	compare->dirs[compare->dir_count++] = node->nodeid;
+}
+
+void compare_detaching(struct compare *compare, const struct node *node)
+{
+	if (compare->phase != COMPARE_COMPLETE && node->nodeid > compare->visited_nodeid &&
+	    compare_takes_node(compare, node) &&
+	    !compare_was_told(compare, ZK_EVENT_NODE_DELETED, bytes_of_text(node->path)))
+		(void)add_node(compare, node);
+}
+
+void compare_relisting(struct compare *compare, const struct znode *znode)
+{
+	if (compare->phase != COMPARE_COMPLETE || !compare->fs->session_live)
+		compare_keep_list(compare, znode);
+}
+
+static void on_list(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct compare_item *item = data;
+
+	if (is_of_this_round(item) && code == ZK_OK)
+		compare_begin_names(item->compare, bytes_of_text(item->path), znode);
+	note_answered(item);
+}
+
+/* The names come last, so that a node which the kernel forgets before its turn is one of them. */
+static void list_next_dir(struct compare *compare)
+{
+	const struct node *dir = node_find(compare->fs, compare->dirs[compare->listed_count++]);
+	struct compare_item *item;
+
+	if (!compare_takes_node(compare, dir))
+		return;
+	item = add_node(compare, dir);
+	note_asked(item);
+	znode_get(compare->fs, bytes_of_text(item->path), ZNODE_STAT | ZNODE_CHILDREN, on_list,
+		  item);
+}
+
+/* ---- the paths that the server names ---- */
+
+static struct compare_item *add_name(struct compare *compare,
+				     const struct zk_changed_znode *changed)
+{
+	const struct node *dir = node_of_path_live(compare->fs, zk_path_parent(changed->path));
+	struct compare_item *item;
+
+	if (!dir || !node_is_dir(dir) || changed->kind == ZK_CHANGED_CHILDREN ||
+	    name_is_contender(zk_path_name(changed->path)))
+		return NULL;
+	item = compare_add(compare, changed->path);
+	item->is_name = true;
+	item->was_known = changed->czxid <= compare->told_zxid;
+	item->czxid = changed->czxid;
+	return item;
+}
+
+static void take_changed(struct compare *compare, const struct zk_changed_znode *changed)
+{
+	const struct node *node = node_of_path(compare->fs, changed->path);
+	struct compare_item *item = compare_takes_node(compare, node) ? add_node(compare, node)
+								      : add_name(compare, changed);
+
+	znode_outdate(compare->fs, changed);
+	if (item)
+		item->has_new_acl = changed->kind == ZK_CHANGED_ACL;
+}
+
+static void take_answer(struct compare *compare, const struct zk_reply *reply)
+{
+	struct zk_changed_answer answer;
+	struct zk_changed_znode changed;
+
+	zk_changed_answer_read(reply->outcome == ZK_OUTCOME_REPLIED ? reply->code
+								    : ZK_CONNECTIONLOSS,
+			       reply->body, &answer);
+	if (!bytes_is_null(answer.refusal)) {
+		log_info("session",
+			 "comparing all files with the server, which can't say what has changed: "
+			 "%.*s",
+			 (int)number_min(answer.refusal.size, 100),
+			 (const char *)answer.refusal.data);
+		begin_walk(compare);
+		return;
 	}
+	for (size_t at = 0; zk_changed_next(&answer.znodes, &at, &changed);)
+		if (zk_path_is_within(changed.path, bytes_of_text(compare->fs->root_path)))
+			take_changed(compare, &changed);
+	znode_resume(compare->fs);
+	end_visits(compare);
+}
+
+static void on_changed(const struct zk_reply *reply, void *data)
+{
+	struct compare_item *item = data;
+
+	if (is_of_this_round(item))
+		take_answer(item->compare, reply);
+	note_answered(item);
+}
+
+/* The request follows the session's setWatches, so each change is in the answer or has an event. */
+static bool ask_what_changed(struct compare *compare)
+{
+	struct fs *fs = compare->fs;
+	const struct zk_changed_question question = {
+		.path = bytes_of_text(fs->root_path),
+		.since_zxid = compare->seen_zxid,
+		.witness_zxid = compare->witness_zxid,
+		.age_ms = number_max(0, loop_now_ms(fs->loop) - compare->seen_ms),
+	};
+	struct compare_item *item = compare_add(compare, question.path);
+	struct zk_request request;
+	uint64_t id;
+
+	zk_request_changed(&request, &question);
+	request.connection_bound = true;
+	if (client_submit(fs->client, &request, on_changed, item, &id) < 0) {
+		compare_item_free(item);
+		return false;
+	}
+	note_asked(item);
+	compare->phase = COMPARE_ASKING;
+	return true;
+}
+
+/* ---- slices ---- */
+
+static void stop_idle(struct compare *compare)
+{
+	if (!compare->idle)
+		return;
+	compare->idle->data = compare->idle;
+	uv_close((uv_handle_t *)compare->idle, loop_free_data);
+	compare->idle = NULL;
+}
+
+static void on_idle(uv_idle_t *idle)
+{
+	struct compare *compare = idle->data;
+
+	stop_idle(compare);
+	compare->steps_left = COMPARE_SLICE_STEPS;
+	advance(compare);
+}
+
+static void await_next_turn(struct compare *compare)
+{
+	if (compare->idle)
+		return;
+	compare->idle = mem_alloc(sizeof(*compare->idle));
+	/* Both calls fail only without a callback. */
+	(void)uv_idle_init(&compare->fs->loop->uv, compare->idle);
+	compare->idle->data = compare;
+	(void)uv_idle_start(compare->idle, on_idle);
+}
+
+/* False: nothing is left to do but to wait for answers. */
+static bool step(struct compare *compare)
+{
+	struct list *first = list_first(&compare->waiting);
+
+	if (first)
+		ask(list_item(first, struct compare_item, link));
+	else if (compare_next_name(compare))
+		return true;
+	else if (compare->phase == COMPARE_NODES)
+		visit_next_node(compare);
+	else if (compare->listed_count < compare->dir_count)
+		list_next_dir(compare);
+	else
+		return false;
+	return true;
+}
+
+/* The items that wait, and the old lists, are still good for the next round. */
+static void end_round(struct compare *compare, enum compare_phase next)
+{
+	compare->phase = next;
+	compare->round++;
+	map_cursor_end(&compare->cursor);
+	free(compare->dirs);
+	compare->dirs = NULL;
+	compare->dir_count = compare->dir_capacity = compare->listed_count = 0;
+	compare_drop_names(compare);
+	compare_clear_notes(&compare->told);
+}
+
+static void finish(struct compare *compare)
+{
+	end_round(compare, COMPARE_COMPLETE);
+	compare_drop_lists(compare);
+	compare_clear_notes(&compare->own);
+}
+
+/* An answer from the cache comes at once, and so calls this function from within itself. */
+static void advance(struct compare *compare)
+{
+	bool has_work = true;
+
+	if (compare->is_advancing || compare->phase < COMPARE_NODES)
+		return;
+	compare->is_advancing = true;
+	while (compare->in_flight < COMPARE_FLIGHT_MAX && compare->steps_left > 0 &&
+	       (has_work = step(compare)))
+		compare->steps_left--;
+	compare->is_advancing = false;
+	if (!has_work && compare->in_flight == 0)
+		finish(compare);
+	else if (compare->steps_left == 0)
+		await_next_turn(compare);
 }
 
 /* ---- a round ---- */
 
-static bool is_compared(const struct node *node)
+void compare_event(struct compare *compare, zxid_t zxid)
 {
-	return node->attached && node_is_live(node) &&
-	       (node->kind == NODE_FILE || node->kind == NODE_DIR) && !node_is_unborn(node);
+	compare->event_zxid = number_max(compare->event_zxid, zxid);
 }
 
-static void keep_list(struct item *item, const struct znode *znode)
+static void note_told_zxid(struct compare *compare)
 {
-	if (!znode || !znode->children_memory)
-		return;
-	item->list = znode->children;
-	item->list_memory =
-		mem_dup(znode->children.encoded.data, bytes_size(znode->children.encoded));
-	item->list.encoded.data = item->list_memory;
-}
-
-static void drop(struct list *items)
-{
-	list_for_each_safe (items, at)
-		item_free(list_item(at, struct item, link));
+	compare->told_zxid = number_max(number_max(compare->seen_zxid, compare->event_zxid),
+					zk_client_seen_zxid(session_of(compare)));
 }
 
 void compare_interrupted(struct compare *compare)
 {
-	drop(&compare->waiting);
-	compare->round++;
-	notes_clear(&compare->told);
-	if (compare->complete)
-		compare->seen_zxid = zk_client_last_zxid(client_session(compare->fs->client));
+	if (compare->phase != COMPARE_COMPLETE) {
+		end_round(compare, COMPARE_INTERRUPTED);
+	} else {
+		/* More events of the last transaction may have been on their way. */
+		compare->seen_zxid = number_max(zk_client_watched_zxid(session_of(compare)),
+						compare->event_zxid - 1);
+		compare->witness_zxid =
+			number_max(compare->event_zxid, compare->fs->znodes.witness_zxid);
+		compare->seen_ms = zk_client_last_heard(session_of(compare));
+	}
+	note_told_zxid(compare);
 }
 
 void compare_from(struct compare *compare, zxid_t zxid)
 {
 	compare->seen_zxid = zxid;
+	compare->event_zxid = compare->witness_zxid = 0;
 }
 
-void compare_save_lists(struct compare *compare)
+void compare_begin(struct compare *compare, bool may_ask)
 {
-	map_for_each (&compare->fs->nodes.by_id, at) {
-		const struct node *node = node_of_slot(compare->fs, node_slot_at(at));
-		struct item *item;
+	const struct znode_cache *cache = &compare->fs->znodes;
 
-		if (!is_compared(node) || node->kind != NODE_DIR ||
-		    map_find(&compare->saved, bytes_of_text(node->path)))
-			continue;
-		item = item_new(compare, node->path);
-		keep_list(item, znode_peek(compare->fs, bytes_of_text(node->path)));
-		map_insert(&compare->saved, &item->by_path, bytes_of_text(item->path));
-	}
-}
-
-static struct item *take_saved(struct compare *compare, struct map_entry *entry)
-{
-	struct item *item = map_item(entry, struct item, by_path);
-
-	map_remove(&compare->saved, entry);
-	item->round = compare->round;
-	return item;
-}
-
-static void drop_saved(struct compare *compare)
-{
-	map_for_each (&compare->saved, at)
-		item_free(take_saved(compare, at));
-}
-
-void compare_begin(struct compare *compare)
-{
-	struct fs *fs = compare->fs;
-
-	compare->complete = false;
-	map_for_each (&fs->nodes.by_id, at) {
-		const struct node *node = node_of_slot(compare->fs, node_slot_at(at));
-		struct map_entry *saved;
-		struct item *item;
-
-		if (!is_compared(node))
-			continue;
-		saved = map_find(&compare->saved, bytes_of_text(node->path));
-		item = saved ? take_saved(compare, saved) : item_new(compare, node->path);
-		item->czxid = node->czxid;
-		item->is_dir = node->kind == NODE_DIR;
-		if (item->is_dir && !item->list_memory)
-			keep_list(item, znode_peek(fs, bytes_of_text(node->path)));
-		list_append(&compare->waiting, &item->link);
-	}
-	drop_saved(compare);
-	ask_next(compare);
+	end_round(compare, COMPARE_INTERRUPTED);
+	note_told_zxid(compare);
+	compare->visited_nodeid = 0;
+	compare->end_nodeid = compare->fs->nodes.nodeid_next;
+	compare->steps_left = COMPARE_SLICE_STEPS;
+	/* Only a zkfsd limits lists. */
+	if (!may_ask || !cache->watched || !cache->limits_lists || compare->seen_zxid == 0 ||
+	    !ask_what_changed(compare))
+		begin_walk(compare);
+	advance(compare);
 }
 
 bool compare_is_complete(const struct compare *compare)
 {
-	return compare->complete;
+	return compare->phase == COMPARE_COMPLETE;
 }
 
-void compare_deleted(struct compare *compare, struct bytes path)
-{
-	struct note *known = note_find(&compare->deleted, path);
-
-	if (known)
-		note_drop(&compare->deleted, known); /* so that it is the latest */
-	(void)note_get(&compare->deleted, path);
-}
+/* ---- life ---- */
 
 struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, void *data)
 {
@@ -581,10 +401,10 @@ struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, 
 	compare->fs = fs;
 	compare->on_difference = on_difference;
 	compare->data = data;
-	compare->complete = true;
 	list_init(&compare->waiting);
 	list_init(&compare->asked);
-	map_init(&compare->saved);
+	list_init(&compare->names);
+	map_init(&compare->old_lists);
 	map_init(&compare->deleted);
 	map_init(&compare->own);
 	map_init(&compare->told);
@@ -595,15 +415,15 @@ void compare_free(struct compare *compare)
 {
 	if (!compare)
 		return;
-	drop(&compare->waiting);
-	drop(&compare->asked); /* the client is gone: no answer comes any more */
-	drop_saved(compare);
-	map_release(&compare->saved);
-	notes_clear(&compare->deleted);
+	finish(compare);
+	stop_idle(compare);
+	list_splice(&compare->waiting, &compare->asked); /* the client is gone: no answer comes */
+	list_for_each_safe (&compare->waiting, at)
+		compare_item_free(list_item(at, struct compare_item, link));
+	compare_clear_notes(&compare->deleted);
+	map_release(&compare->old_lists);
 	map_release(&compare->deleted);
-	notes_clear(&compare->own);
 	map_release(&compare->own);
-	notes_clear(&compare->told);
 	map_release(&compare->told);
 	free(compare);
 }

@@ -6,12 +6,14 @@
 #include "src/zk/record.h"
 
 struct fs;
+struct node;
+struct znode;
 
 /*
- * The comparison after a lost connection. No event tells of the changes that
- * were made meanwhile. So when the connection is back, all that the kernel holds
- * is compared with the server, and each difference is told as the event that was
- * missed:
+ * The comparison after a lost connection. No event tells of the changes that were made meanwhile.
+ * So when the connection is back, the mount asks the server which paths have changed
+ * (src/zk/changed.h), and compares those. Without a complete answer, it walks through all that the
+ * kernel holds. Each difference is told as the event that was missed:
  *
  *	a live file or directory	gone: DELETED; made anew: DELETED and CREATED;
  *					a newer value: CHANGED
@@ -21,13 +23,15 @@ struct fs;
  * "Younger" and "newer" compare with the last zxid that was seen while the
  * connection was up: all changes up to that one have been told. Several changes
  * of a path are told as one. Missed is a name that came and went meanwhile.
- * COMPARE_FLIGHT_MAX questions are in flight at a time.
+ * COMPARE_FLIGHT_MAX questions are in flight at a time, and a turn of the loop takes at most
+ * COMPARE_SLICE_STEPS nodes or names.
  *
  * If the connection is lost again before the end, the next comparison starts
  * from the same zxid.
  */
 enum {
 	COMPARE_FLIGHT_MAX = 128,
+	COMPARE_SLICE_STEPS = 1024,
 	COMPARE_NOTES_MAX = 16384,
 };
 
@@ -44,11 +48,14 @@ void compare_interrupted(struct compare *compare);
 /* The next comparison reports what is newer than zxid; with 0, all live files as CHANGED. */
 void compare_from(struct compare *compare, zxid_t zxid);
 
-/* Save the old lists for the next comparison, because reads may replace them before it. */
-void compare_save_lists(struct compare *compare);
+/* The connection is back: compare. may_ask: the session and its watch are those from before. */
+void compare_begin(struct compare *compare, bool may_ask);
 
-/* The connection is back: compare. */
-void compare_begin(struct compare *compare);
+/* A watch event has come. zxid is -1 where the server doesn't tell. */
+void compare_event(struct compare *compare, zxid_t zxid);
+/* A node is about to be detached, or a list to be replaced, perhaps before it is compared. */
+void compare_detaching(struct compare *compare, const struct node *node);
+void compare_relisting(struct compare *compare, const struct znode *znode);
 
 /* Whether no comparison is under way. */
 bool compare_is_complete(const struct compare *compare);

@@ -5,6 +5,9 @@ fs_libfs_a_SOURCES += \
 	%D%/change_raise.c \
 	%D%/command.c %D%/command.h \
 	%D%/compare.c %D%/compare.h \
+	%D%/compare_impl.h \
+	%D%/compare_names.c \
+	%D%/compare_path.c \
 	%D%/event_line.c %D%/event_line.h \
 	%D%/former.c %D%/former.h \
 	%D%/inject.c %D%/inject.h \

@@ -157,7 +157,7 @@ static enum zk_code read_single_query(struct read *read)
 		return code;
 	if (!bytes_equal_text(request.query.path, ZK_UNREPORTED_PATH))
 		return keeper_read(read->server, read->connection, request.query.path, read->out);
-	jute_write_long(read->out, watching_unreported(read->server, read->connection));
+	watching_write_unreported(read->server, read->connection, read->out);
 	return ZK_OK;
 }
 

@@ -5,6 +5,8 @@
 #include "replica/server/authentication.h"
 #include "replica/server/past.h"
 #include "replica/server/reply.h"
+#include "src/base/number.h"
+#include "src/base/siphash.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 
@@ -93,10 +95,20 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 		connection->unreported_zxid = zxid;
 }
 
-zxid_t watching_unreported(const struct server *server, const struct connection *connection)
+/* The key is the same on all servers. A client learns only the hash of its own ids. */
+static uint64_t hash_ids(const struct server *server, const struct connection *connection)
 {
-	return connection->unreported_zxid > server->acl_zxid ? connection->unreported_zxid
-							      : server->acl_zxid;
+	const uint64_t key[2] = {server->config.skip_acl};
+	struct bytes ids = auth_get_ids(&connection->auth).encoded;
+
+	return siphash(key, ids.data, bytes_size(ids)) | 1;
+}
+
+void watching_write_unreported(const struct server *server, const struct connection *connection,
+			       struct buf *out)
+{
+	jute_write_long(out, number_max(connection->unreported_zxid, server->acl_zxid));
+	jute_write_long(out, (int64_t)hash_ids(server, connection));
 }
 
 /* ---- setWatches ---- */

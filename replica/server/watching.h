@@ -16,8 +16,9 @@ enum zk_code watching_remove(struct server *server, struct connection *connectio
 /* Set the watch of a read. */
 void watching_register(struct server *server, struct connection *connection,
 		       enum watch_table_id table, struct bytes path);
-/* Return the answer to ZK_UNREPORTED_PATH. */
-zxid_t watching_unreported(const struct server *server, const struct connection *connection);
+/* Append the answer to ZK_UNREPORTED_PATH. */
+void watching_write_unreported(const struct server *server, const struct connection *connection,
+			       struct buf *out);
 
 /* This is an apply_event_fn, whose data is the server. */
 void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_event_type type,

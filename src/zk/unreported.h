@@ -13,7 +13,7 @@
  * An extension of zkfsd, by which a client with a recursive watch proves that its cache is exact.
  *
  * The request is a getData of ZK_UNREPORTED_PATH. That path is invalid, so other servers answer
- * NONODE. zkfsd answers with one long: a zxid after which every change has been reported to the
+ * NONODE. zkfsd answers with a long: a zxid after which every change has been reported to the
  * watches of this connection. It is the greatest of
  *  - the last setACL;
  *  - the last event that was withheld because the client may not read the znode;
@@ -22,8 +22,16 @@
  * A znode below the watch that was read at that zxid or later, and has had no event, is unchanged.
  * The answer covers neither a change of the client's own ids, nor the znodes below /zookeeper,
  * which servers change without transactions.
+ *
+ * Releases after 1.2.0 append a second long, a hash of the connection's ids that is never 0. Two
+ * connections with the same hash may read the same znodes. Such a server also knows changed.h.
  */
 #define ZK_UNREPORTED_PATH "/zookeeper//unreported"
+
+struct zk_unreported {
+	zxid_t zxid;
+	uint64_t ids_hash; /* 0: the server is older */
+};
 
 static inline void zk_request_unreported(struct zk_request *request)
 {
@@ -31,16 +39,18 @@ static inline void zk_request_unreported(struct zk_request *request)
 }
 
 /* The code and the body are those of the reply. False: the server does not know. */
-static inline bool zk_unreported_read(int32_t code, struct jute_reader body, zxid_t *ret_zxid)
+static inline bool zk_unreported_read(int32_t code, struct jute_reader body,
+				      struct zk_unreported *ret_answer)
 {
-	zxid_t zxid;
+	struct zk_unreported answer;
 
 	if (code != ZK_OK)
 		return false;
-	zxid = jute_read_long(&body);
+	answer.zxid = jute_read_long(&body);
+	answer.ids_hash = jute_left(&body) > 0 ? (uint64_t)jute_read_long(&body) : 0;
 	if (body.error)
 		return false;
-	*ret_zxid = zxid;
+	*ret_answer = answer;
 	return true;
 }
 

@@ -26,7 +26,7 @@ MUTATIONS = {
     "no-event-for-chmod": Mutation(
         2, "fs/events/change_raise.c", "inject_attrs(fs, dir, path);", ";"),
     "no-events-after-outage": Mutation(
-        4, "fs/events/change.c", "compare_begin(fs->change->compare);", ""),
+        4, "fs/events/change.c", "compare_begin(fs->change->compare, true);", ""),
 
     "commit-does-not-compare": Mutation(
         1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),

@@ -10,6 +10,7 @@
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/io/loop.h"
+#include "src/zk/changed.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
@@ -35,8 +36,10 @@ struct asked {
 static struct fake_znode znodes[ZNODES_MAX];
 static struct list asked;
 static zxid_t zxid_last;
+static zxid_t zxid_seen; /* when the connection was lost */
 static bool in_multi;
 static uint64_t id_last;
+static struct zk_changed_znode changed; /* a null path: the question is unknown */
 
 /* ---- what is there ---- */
 
@@ -136,8 +139,9 @@ struct zk_stat fake_znodes_stat(const char *path)
 void fake_znodes_init(void)
 {
 	list_init(&asked);
-	zxid_last = 0;
+	zxid_last = zxid_seen = 0;
 	in_multi = false;
+	changed.path = BYTES_NULL;
 	add("/", 0);
 }
 
@@ -195,7 +199,23 @@ static void write_answer(struct buf *buf, int32_t opcode, const struct fake_znod
 	}
 }
 
-static void answer_oldest(void)
+void fake_znodes_name_as_changed(const char *path, zxid_t czxid)
+{
+	changed = (struct zk_changed_znode){bytes_of_text(path), ZK_CHANGED_ZNODE, czxid};
+}
+
+static void write_changed(struct buf *buf)
+{
+	struct buf list;
+
+	buf_init(&list, BODY_SIZE_MAX);
+	zk_changed_znode_write(&list, &changed);
+	zk_changed_answer_write(buf, &(struct zk_changed_answer){.zxid = zxid_last,
+								 .znodes = {1, buf_bytes(&list)}});
+	buf_release(&list);
+}
+
+void fake_znodes_answer_oldest(void)
 {
 	struct zk_reply reply = {.outcome = ZK_OUTCOME_REPLIED, .zxid = zxid_last, .sent = true};
 	struct list *at = list_first(&asked);
@@ -210,6 +230,8 @@ static void answer_oldest(void)
 	buf_init(&buf, BODY_SIZE_MAX);
 	if (znode)
 		write_answer(&buf, question->opcode, znode);
+	else if (strcmp(question->path, ZK_CHANGED_PATH) == 0 && !bytes_is_null(changed.path))
+		write_changed(&buf);
 	else
 		reply.code = ZK_NONODE;
 	jute_reader_init(&reply.body, buf.data, buf.size, BODY_SIZE_MAX);
@@ -222,7 +244,7 @@ static void answer_oldest(void)
 void fake_znodes_answer_all(void)
 {
 	while (fake_znodes_asked() > 0)
-		answer_oldest();
+		fake_znodes_answer_oldest();
 }
 
 /* ---- what fs/core/znode.c needs besides ---- */
@@ -281,6 +303,21 @@ msec_t zk_client_last_heard(const struct zk_client *client)
 zxid_t zk_client_last_zxid(const struct zk_client *client)
 {
 	return zxid_last;
+}
+
+zxid_t zk_client_seen_zxid(const struct zk_client *client)
+{
+	return zxid_seen;
+}
+
+zxid_t zk_client_watched_zxid(const struct zk_client *client)
+{
+	return zxid_seen = zxid_last;
+}
+
+bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type)
+{
+	return false;
 }
 
 msec_t loop_now_ms(const struct loop *loop)

@@ -26,6 +26,9 @@ struct zk_stat fake_znodes_stat(const char *path);
 /* How many questions wait. */
 size_t fake_znodes_asked(void);
 /* All of them are answered, and those that the answers lead to. */
+void fake_znodes_answer_oldest(void);
 void fake_znodes_answer_all(void);
+/* From now on the server knows src/zk/changed.h, and names this one path. */
+void fake_znodes_name_as_changed(const char *path, zxid_t czxid);
 
 #endif

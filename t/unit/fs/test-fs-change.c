@@ -206,6 +206,89 @@ static void own_writes_are_remembered_for_one_comparison(void **state)
 	assert_raised("DELETE /d/old");
 }
 
+/* ---- what happens before the turn of a path ---- */
+
+/* Nothing is compared until the server has said what has changed, or has refused to. */
+static void reconnect_and_ask(void)
+{
+	fs->session_live = fs->znodes.limits_lists = true;
+	change_catch_up(fs);
+}
+
+static void a_node_that_a_lookup_replaces_is_compared(void **state)
+{
+	zxid_t czxid;
+
+	znode_doubt(fs, bytes_of_text("/d")); /* no old list shows the name */
+	lose_connection();
+	fake_znodes_delete("/d/f");
+	czxid = fake_znodes_create("/d/f");
+	reconnect_and_ask();
+	node_get(fs, NODE_FILE, bytes_of_text("/d/f"), NULL, czxid)->lookup_count = 1;
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/f, CREATE /d/f");
+}
+
+static void a_node_that_the_kernel_forgets_is_compared_as_a_name(void **state)
+{
+	lose_connection();
+	fake_znodes_set("/d/f");
+	reconnect_and_ask();
+	node_forget(fs, node_of_path(fs, bytes_of_text("/d/f")), 1);
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/f");
+}
+
+static void a_list_that_a_read_replaces_is_compared(void **state)
+{
+	lose_connection();
+	fake_znodes_delete("/d/old");
+	znode_get(fs, bytes_of_text("/d"), ZNODE_CHILDREN, ignore, NULL);
+	fake_znodes_answer_all();
+	reconnect();
+	lose_connection();
+	fake_znodes_answer_all();
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old");
+}
+
+static void only_what_the_server_names_is_compared(void **state)
+{
+	zxid_t czxid = fake_znodes_stat("/d/old").czxid;
+
+	lose_connection();
+	fake_znodes_set("/d/f");
+	fake_znodes_delete("/d/old");
+	fake_znodes_name_as_changed("/d/old", czxid);
+	reconnect_and_ask();
+	fake_znodes_answer_oldest();
+	assert_int_equal(fake_znodes_asked(), 1);
+	lose_connection();
+	reconnect_and_ask();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old");
+}
+
+/* The second comparison starts from the zxid of the first, before that name was created. */
+static void the_end_of_a_name_that_an_event_has_told_is_raised(void **state)
+{
+	zxid_t czxid;
+
+	fake_znodes_delete("/d/old");
+	event(ZK_EVENT_NODE_DELETED, "/d/old");
+	lose_connection();
+	reconnect_and_ask();
+	czxid = fake_znodes_create("/d/old");
+	change_event(fs, ZK_EVENT_NODE_CREATED, bytes_of_text("/d/old"), czxid);
+	lose_connection();
+	fake_znodes_delete("/d/old");
+	fake_znodes_name_as_changed("/d/old", czxid);
+	reconnect_and_ask();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old, CREATE /d/old, DELETE /d/old");
+}
+
 /* ---- events in the midst of a comparison ---- */
 
 static void an_event_is_no_difference(void **state)
@@ -626,6 +709,11 @@ int main(void)
 		test(what_is_made_anew_after_an_own_delete_is_created),
 		test(own_file_made_anew_and_written_is_no_difference),
 		test(own_writes_are_remembered_for_one_comparison),
+		test(a_node_that_a_lookup_replaces_is_compared),
+		test(a_node_that_the_kernel_forgets_is_compared_as_a_name),
+		test(a_list_that_a_read_replaces_is_compared),
+		test(only_what_the_server_names_is_compared),
+		test(the_end_of_a_name_that_an_event_has_told_is_raised),
 		test(an_event_is_no_difference),
 		test(what_events_tell_to_be_made_anew_is_no_difference),
 		test(a_missed_end_is_a_difference_whatever_else_was_told),

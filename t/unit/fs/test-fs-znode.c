@@ -95,6 +95,11 @@ zxid_t zk_client_last_zxid(const struct zk_client *client)
 	return last_zxid;
 }
 
+bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type)
+{
+	return false;
+}
+
 msec_t loop_now_ms(const struct loop *loop)
 {
 	return now_ms;
@@ -550,7 +555,7 @@ static void a_loss_of_the_connection_forgets_all(void **state)
 	reply_data("/a", bytes_of_text("value"), 3, 0);
 	fs.session_live = false;
 	znode_forget_all(&fs);
-	assert_int_equal(znode->known, 0);
+	assert_null(znode_peek_stat(&fs, bytes_of_text("/a")));
 	ask(&answer, "/a", ZNODE_DATA);
 	reply_data("/a", bytes_of_text("value"), 3, 0);
 	assert_string_equal(answer.text, "value");

@@ -26,7 +26,7 @@ static zxid_t ask(struct fake_driver *driver)
 	struct zk_request request;
 	struct fake_reply reply;
 	struct jute_reader body;
-	zxid_t zxid = -1;
+	struct zk_unreported answer = {0};
 
 	zk_request_unreported(&request);
 	send_request(driver, WATCHER, &request);
@@ -34,8 +34,8 @@ static zxid_t ask(struct fake_driver *driver)
 		assert_true(fake_take_reply(driver, WATCHER, &reply));
 	while (reply.header.xid != driver->connections[WATCHER].xid);
 	jute_reader_init(&body, reply.body.data, bytes_size(reply.body), SIZE_MAX);
-	assert_true(zk_unreported_read(reply.header.err, body, &zxid));
-	return zxid;
+	assert_true(zk_unreported_read(reply.header.err, body, &answer));
+	return answer.zxid;
 }
 
 static void only_changes_without_an_event_raise_it(void **state)

@@ -1,0 +1,105 @@
+#ifndef FS_COMPARE_IMPL_H
+#define FS_COMPARE_IMPL_H
+
+#include "fs/core/fs.h"
+#include "fs/events/compare.h"
+#include "src/base/list.h"
+#include "src/base/map.h"
+
+/*
+ * The parts behind fs/events/compare.h; each uses those below it:
+ *
+ *	compare.c        which paths are compared, and when
+ *	compare_names.c  the names of a directory, against its old list
+ *	compare_path.c   what the answer about one path means
+ */
+enum compare_phase {
+	COMPARE_COMPLETE,
+	COMPARE_INTERRUPTED,
+	COMPARE_ASKING, /* the server, which paths have changed */
+	COMPARE_NODES,  /* all live nodes, if it has not said that */
+	COMPARE_NAMES,  /* the directories that the walk has found; then the end */
+};
+
+/* A path to be compared. */
+struct compare_item {
+	struct list link; /* in compare->waiting or asked */
+	struct compare *compare;
+	unsigned round;
+	bool is_name;   /* a name in a live directory; else a live node */
+	bool was_known; /* watchers may have known that name */
+	bool is_dir;
+	bool has_new_acl;
+	bool lacks_attrs; /* the cache can't tell whether they have changed */
+	zxid_t czxid;     /* of the node, or of what was known by that name; or 0 */
+	char path[];
+};
+
+struct compare {
+	struct fs *fs;
+	compare_difference_fn on_difference;
+	void *data;
+	enum compare_phase phase;
+	unsigned round; /* answers of an interrupted round are not used */
+
+	zxid_t seen_zxid;    /* all changes up to this one have been told */
+	zxid_t told_zxid;    /* no change after this one was told before the comparison began */
+	zxid_t event_zxid;   /* of the last event */
+	zxid_t witness_zxid; /* this and the next: see src/zk/changed.h */
+	msec_t seen_ms;
+
+	struct list waiting;
+	struct list asked;
+	size_t in_flight; /* items in asked */
+	bool is_advancing;
+	unsigned steps_left; /* of this slice */
+	uv_idle_t *idle;     /* it begins the next slice; or NULL */
+
+	/* The walk takes the nodes whose IDs lie between these two. */
+	uint64_t visited_nodeid;
+	uint64_t end_nodeid;
+	struct map_cursor cursor;
+	uint64_t *dirs; /* nodeids */
+	size_t dir_count;
+	size_t dir_capacity;
+	size_t listed_count; /* of dirs */
+
+	struct map old_lists; /* this and the next: see compare_names.c */
+	struct list names;
+
+	struct map deleted; /* notes of ends that were told */
+	struct map own;     /* of own writes during a comparison */
+	struct map told;    /* of what was told during a comparison */
+};
+
+/* ---- compare_path.c ---- */
+
+/* Make an item, at the end of compare->waiting. */
+struct compare_item *compare_add(struct compare *compare, struct bytes path);
+void compare_item_free(struct compare_item *item);
+
+/* Whether the node is live, and was there when the comparison began. node may be NULL. */
+bool compare_takes_node(const struct compare *compare, const struct node *node);
+
+/* Tell how the answer differs from what watchers know. */
+void compare_answer(const struct compare_item *item, int32_t code, struct znode *znode);
+/* A name that watchers may have known does not exist. */
+void compare_name_gone(struct compare *compare, struct bytes path);
+void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes path);
+bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path);
+
+void compare_clear_notes(struct map *notes);
+
+/* ---- compare_names.c ---- */
+
+/* The cached list of the znode is about to be replaced or dropped. */
+void compare_keep_list(struct compare *compare, const struct znode *znode);
+void compare_drop_lists(struct compare *compare);
+
+/* Begin to compare the names of a directory. dir is NULL for a root that is gone. */
+void compare_begin_names(struct compare *compare, struct bytes path, const struct znode *dir);
+/* Take one name. False: no directory has any left. */
+bool compare_next_name(struct compare *compare);
+void compare_drop_names(struct compare *compare);
+
+#endif

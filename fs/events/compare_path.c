@@ -1,0 +1,257 @@
+/* What the answer about one path means, given what has been told of it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/events/change_impl.h"
+#include "fs/events/compare_impl.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+
+/* A note about a path; each map of notes uses some of the fields. */
+struct note {
+	struct map_entry by_path;
+	unsigned told; /* events, as 1 << enum zk_event_type */
+	/* The outcome of own writes; zxid 0: not known. */
+	bool is_gone;
+	bool is_made; /* with czxid */
+	zxid_t czxid;
+	zxid_t mzxid;
+	char path[];
+};
+
+/* ---- items ---- */
+
+struct compare_item *compare_add(struct compare *compare, struct bytes path)
+{
+	struct compare_item *item = mem_zalloc(sizeof(*item) + bytes_size(path) + 1);
+
+	item->compare = compare;
+	memcpy(item->path, path.data, bytes_size(path));
+	list_init(&item->link);
+	list_append(&compare->waiting, &item->link);
+	return item;
+}
+
+void compare_item_free(struct compare_item *item)
+{
+	list_remove(&item->link);
+	free(item);
+}
+
+bool compare_takes_node(const struct compare *compare, const struct node *node)
+{
+	return node && node->nodeid < compare->end_nodeid && node->attached && node_is_live(node) &&
+	       (node->kind == NODE_FILE || node->kind == NODE_DIR) && !node_is_unborn(node);
+}
+
+/* ---- notes ---- */
+
+static struct note *note_find(const struct map *notes, struct bytes path)
+{
+	struct map_entry *entry = map_find(notes, path);
+
+	return entry ? map_item(entry, struct note, by_path) : NULL;
+}
+
+static void note_drop(struct map *notes, struct note *note)
+{
+	map_remove(notes, &note->by_path);
+	free(note);
+}
+
+static void note_remove(struct map *notes, struct bytes path)
+{
+	struct note *note = note_find(notes, path);
+
+	if (note)
+		note_drop(notes, note);
+}
+
+void compare_clear_notes(struct map *notes)
+{
+	map_for_each (notes, at)
+		note_drop(notes, map_item(at, struct note, by_path));
+}
+
+static struct note *note_get(struct map *notes, struct bytes path)
+{
+	struct note *note = note_find(notes, path);
+
+	if (note)
+		return note;
+	if (notes->count >= COMPARE_NOTES_MAX)
+		note_drop(notes, map_item(map_first(notes), struct note, by_path));
+	note = mem_zalloc(sizeof(*note) + bytes_size(path) + 1);
+	memcpy(note->path, path.data, bytes_size(path));
+	map_insert(notes, &note->by_path, bytes_of_text(note->path));
+	return note;
+}
+
+/* ---- own writes ---- */
+
+void compare_own(struct compare *compare, enum zk_event_type kind, struct bytes path,
+		 const struct zk_stat *stat)
+{
+	struct note *own;
+
+	if (kind == ZK_EVENT_NODE_CREATED)
+		note_remove(&compare->deleted, path);
+	if (compare->phase == COMPARE_COMPLETE)
+		return;
+	own = note_get(&compare->own, path);
+	if (kind != ZK_EVENT_NODE_DATA_CHANGED) {
+		own->is_gone = kind == ZK_EVENT_NODE_DELETED;
+		own->is_made = kind == ZK_EVENT_NODE_CREATED;
+		own->czxid = stat ? stat->czxid : 0;
+	}
+	own->mzxid = stat ? stat->mzxid : 0;
+}
+
+static bool is_gone_by_us(const struct compare *compare, struct bytes path)
+{
+	const struct note *own = note_find(&compare->own, path);
+
+	return own && own->is_gone;
+}
+
+static bool is_made_by_us(const struct compare *compare, struct bytes path,
+			  const struct zk_stat *stat)
+{
+	const struct note *own = note_find(&compare->own, path);
+
+	return own && own->is_made && (own->czxid == 0 || own->czxid == stat->czxid);
+}
+
+static bool is_changed_by_us(const struct compare *compare, struct bytes path,
+			     const struct zk_stat *stat)
+{
+	const struct note *own = note_find(&compare->own, path);
+
+	return own && !own->is_gone && (own->mzxid == 0 || own->mzxid == stat->mzxid);
+}
+
+/* ---- what has been told ---- */
+
+void compare_told(struct compare *compare, enum zk_event_type type, struct bytes path)
+{
+	if (type == ZK_EVENT_NODE_CREATED)
+		note_remove(&compare->deleted, path);
+	if (compare->phase != COMPARE_COMPLETE)
+		note_get(&compare->told, path)->told |= 1u << type;
+}
+
+bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path)
+{
+	const struct note *note = note_find(&compare->told, path);
+
+	return note && (note->told & 1u << type);
+}
+
+void compare_deleted(struct compare *compare, struct bytes path)
+{
+	note_remove(&compare->deleted, path); /* so that it is the latest */
+	(void)note_get(&compare->deleted, path);
+}
+
+/* A path may be compared twice, as a node and as a name, so the comparison notes what it tells. */
+void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes path)
+{
+	compare_told(compare, type, path);
+	compare->on_difference(compare->data, type, path);
+}
+
+/* ---- differences ---- */
+
+static bool is_changed(const struct compare_item *item, const struct zk_stat *stat)
+{
+	const struct compare *compare = item->compare;
+	struct bytes path = bytes_of_text(item->path);
+
+	return stat->mzxid > compare->seen_zxid && !is_changed_by_us(compare, path, stat) &&
+	       !compare_was_told(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+}
+
+/*
+ * A setACL has no zxid, so only the trace of its notice (src/zk/rename_marker.h) dates it. A lock
+ * or a child leaves the same trace, and an ephemeral has none.
+ */
+static bool may_have_new_attrs(const struct compare *compare, const struct znode *znode)
+{
+	return znode->stat.aversion > 0 && znode->attrs.has &&
+	       (znode->stat.pzxid > compare->seen_zxid || znode->stat.ephemeral_owner);
+}
+
+static void compare_attrs(const struct compare_item *item, struct znode *znode)
+{
+	if ((item->is_name || item->lacks_attrs) &&
+	    (item->has_new_acl || may_have_new_attrs(item->compare, znode)))
+		change_raise_found_attrs(item->compare->fs, znode);
+}
+
+void compare_name_gone(struct compare *compare, struct bytes path)
+{
+	if (!note_find(&compare->deleted, path) && !is_gone_by_us(compare, path))
+		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
+}
+
+static void compare_name(const struct compare_item *item, struct znode *znode)
+{
+	struct compare *compare = item->compare;
+	struct bytes path = bytes_of_text(item->path);
+
+	if (znode->stat.czxid <= compare->seen_zxid) {
+		if (is_changed(item, &znode->stat))
+			compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+		compare_attrs(item, znode);
+		return;
+	}
+	if (is_made_by_us(compare, path, &znode->stat) ||
+	    compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))
+		return;
+	if (item->was_known && item->czxid != znode->stat.czxid &&
+	    !note_find(&compare->deleted, path))
+		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
+	compare_tell(compare, ZK_EVENT_NODE_CREATED, path);
+}
+
+/* Tell that a live node is gone; false if that was told already, or done by this mount. */
+static bool compare_node_gone(const struct compare_item *item)
+{
+	struct bytes path = bytes_of_text(item->path);
+
+	if (is_gone_by_us(item->compare, path) ||
+	    compare_was_told(item->compare, ZK_EVENT_NODE_DELETED, path))
+		return false;
+	compare_tell(item->compare, ZK_EVENT_NODE_DELETED, path);
+	return true;
+}
+
+static void compare_node(const struct compare_item *item, struct znode *znode)
+{
+	struct compare *compare = item->compare;
+	struct bytes path = bytes_of_text(item->path);
+	const struct zk_stat *stat = &znode->stat;
+
+	if (item->czxid && stat->czxid != item->czxid && !is_made_by_us(compare, path, stat)) {
+		/* After a missed DELETED, the CREATED must come last, even if it was told. */
+		if (compare_node_gone(item) ||
+		    !compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))
+			compare_tell(compare, ZK_EVENT_NODE_CREATED, path);
+		return;
+	}
+	if (is_changed(item, stat) || (!item->is_dir && znode_is_shown_as_dir(compare->fs, znode)))
+		compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+	compare_attrs(item, znode);
+}
+
+void compare_answer(const struct compare_item *item, int32_t code, struct znode *znode)
+{
+	if (code == ZK_OK && item->is_name)
+		compare_name(item, znode);
+	else if (code == ZK_OK)
+		compare_node(item, znode);
+	else if (code == ZK_NONODE && !item->is_name)
+		(void)compare_node_gone(item);
+	else if (code == ZK_NONODE && item->was_known)
+		compare_name_gone(item->compare, bytes_of_text(item->path));
+}

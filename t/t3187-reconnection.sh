@@ -1,0 +1,176 @@
+#!/bin/sh
+test_description='a reconnection or a setACL costs a mount only what has changed'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/past.sh"
+. "$srcdir/t/lib/releases.sh"
+test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
+
+use_release 1.2.0
+
+# serve NAME [LINE...]: a server with 500 files in /tree, and the proxy NAME.way to it.
+serve () {
+	serve_name=$1
+	shift
+	prepare_server "$serve_name" maxSessionTimeout=120000 "$@" &&
+	launch "$serve_name" "${zkfsd:-$builddir/zkfsd}" -f "$serve_name/zoo.cfg" &&
+	wait_until_it_serves &&
+	{ lines "create /tree" "create /w" && seq 500 | sed 's,.*,create /tree/& old,'; } | cli &&
+	way=$serve_name.way && start_proxy "$way"
+}
+
+# attach NAME [OPT]: mounts that server, and reads all files.
+attach () {
+	mount_zkfs "$1" "timeout=120${2:+,$2}" "$(cat "$way/addr")" &&
+	cat "$1"/tree/* >/dev/null
+}
+
+# requests NAME: what the connection of that mount has carried, pings included.
+requests () {
+	four_letter "$server_port" cons |
+		sed -n "/sid=$(status_of "$1" session),/s/.*recved=\([0-9]*\).*/\1/p" | grep .
+}
+
+# costs_less MAX NAME COMMAND...
+costs_less () {
+	costs_max=$1 costs_name=$2
+	shift 2
+	costs_before=$(requests "$costs_name") && "$@" >/dev/null &&
+	test $(($(requests "$costs_name") - costs_before)) -lt "$costs_max"
+}
+
+disconnect () {
+	stop_proxy "$way" && wait_for 30 "! grep '^state CONNECTED' $1/.zkfs/status"
+}
+
+# The comparison is over when the sync returns.
+reconnect () {
+	start_proxy "$way" && wait_for 60 "grep '^state CONNECTED' $1/.zkfs/status" && sync "$1"
+}
+
+has_walked () {
+	grep "comparing all files" "$1.log"
+}
+
+# Only the files with "held" in their names are looked up.
+raises_missed_events () {
+	for name in set gone again
+	do
+		lines "create /w/$name old" "create /w/held-$name old" || return 1
+	done | cli &&
+	lines "create /w/to-dir old" "create /w/dir" "create /w/dir/f old" | cli && sync "$1" &&
+	ls "$1/w" && cat "$1"/w/held-* "$1/w/to-dir" "$1/w/dir/f" &&
+	watch events -e create,delete,close_write "$1/w" &&
+	disconnect "$1" &&
+	for name in "" held-
+	do
+		lines "set /w/${name}set new" "delete /w/${name}gone" \
+			"delete /w/${name}again" "create /w/${name}again new" || return 1
+	done | cli &&
+	lines "create /w/new new" "create /w/brief" "delete /w/brief" "create /w/to-dir/f new" \
+		"deleteall /w/dir" | cli &&
+	reconnect "$1" &&
+	test_equal newnewnewnewnewnew "$(cd "$1/w" && cat ./*set ./*again new to-dir/f)" &&
+	after_a_marker events "$1/w" &&
+	grep -v "CLOSE.*\(again\|new\|to-dir\)$" events.before |
+		sed "s/,.* / /; s, $1/w/, ," | sort >actual &&
+	lines "CLOSE_WRITE held-set" "CLOSE_WRITE set" "CREATE again" "CREATE held-again" \
+		"CREATE new" "CREATE to-dir" "DELETE again" "DELETE dir" "DELETE gone" \
+		"DELETE held-again" "DELETE held-gone" "DELETE to-dir" >expected &&
+	test_cmp expected actual
+}
+
+test_expect_success 'without changes, a reconnection takes few requests and keeps the cache' '
+	serve server && attach m &&
+	disconnect m && reconnect m &&
+	test "$(requests m)" -lt 20 &&
+	cat m/tree/1 && costs_less 20 m cat m/tree/*
+'
+
+test_expect_success 'what has changed is read again and raised, and nothing else' '
+	raises_missed_events m && ! has_walked m &&
+	test "$(requests m)" -lt 150
+'
+
+test_expect_success 'a file without an inode is not read from the old cache' '
+	disconnect m && cli set /tree/2 new && cli delete /tree/3 && reconnect m &&
+	cat m/tree/1 && costs_less 20 m cat m/tree/1?? &&
+	test_equal new "$(cat m/tree/2)" && test ! -e m/tree/3 && ! has_walked m
+'
+
+# hides NUMBER: the mount m finds out that /tree/NUMBER is unreadable, and that a name has come.
+hides () {
+	cat m/tree/1 && costs_less 20 m cat m/tree/1?? &&
+	test_fails_with "Permission denied" cat "m/tree/$1" &&
+	ls m/w >names && test_grep "^hidden$1$" names
+}
+
+hide () {
+	lines "setAcl /tree/$1 auth::cdrwa" "create /w/hidden$1 secret auth::cdrwa" | as alice
+}
+
+test_expect_success 'a setACL and an unreadable child void only what they touch' '
+	ls m/w && hide 4 && sync m && hides 4
+'
+
+test_expect_success 'so they do before and during a disconnection' '
+	hide 5 && disconnect m && reconnect m && hides 5 &&
+	disconnect m && hide 6 && reconnect m && hides 6 && ! has_walked m
+'
+
+test_expect_success 'after too many such changes, the whole cache is void' '
+	raw "$server_port" <<-\END &&
+	client = Client(port)
+	client.connect()
+	paths = [b"/w/%d" % i for i in range(4100)]
+	private = [(31, b"digest", b"a:b")]
+	client.send_frame(request(1, *multi([create(path, entries=private) for path in paths])))
+	assert client.reply() == (1, 0)
+	END
+	hide 7 && sync m && cat m/tree/1 m/tree/2 m/tree/8 &&
+	test_fails_with "Permission denied" cat m/tree/7 &&
+	umount_zkfs m
+'
+
+test_expect_success 'the option stale still has the files after a reconnection' '
+	serve second && attach s stale && cat s/tree/1 &&
+	disconnect s && wait_for 60 "grep stale_since s/.zkfs/status" &&
+	test_equal old "$(cat s/tree/1)" && cli set /tree/2 new &&
+	reconnect s && test "$(requests s)" -lt 30 &&
+	disconnect s && wait_for 60 "grep stale_since s/.zkfs/status" &&
+	test_equal oldold "$(cat s/tree/1 s/tree/3)" &&
+	test "$(timeout 1 cat s/tree/2)" != old &&
+	reconnect s && umount_zkfs s
+'
+
+test_expect_success 'a connection with other rights does not use what the last one has read' '
+	serve lax skipACL=yes && as alice setAcl /tree/2 auth::cdrwa && attach l &&
+	disconnect l && stop_server lax && sed -i /skipACL/d lax/zoo.cfg && start_zkfsd lax &&
+	reconnect l && ! has_walked l && cat l/tree/1 l/tree/3 &&
+	test_fails_with "Permission denied" cat l/tree/2 &&
+	umount_zkfs l
+'
+
+test_expect_success 'a server that was set back, and has used the zxids again, is not believed' '
+	serve copied && attach c &&
+	stop_server copied && cp -a copied/data backup && start_zkfsd copied &&
+	wait_for 60 "sync c" && lines "set /tree/2 undone" "set /tree/2 undone" | cli && sync c &&
+	test_equal undone "$(cat c/tree/2)" &&
+	disconnect c && stop_server copied && rm -r copied/data && mv backup copied/data &&
+	start_zkfsd copied && seq 20 | sed "s,^,set /tree/3 ," | cli &&
+	reconnect c && has_walked c && cat c/tree/1 &&
+	test_equal old20 "$(cat c/tree/2 c/tree/3)" &&
+	umount_zkfs c
+'
+
+test_expect_success 'without a history, the mount compares everything' '
+	serve forgetful history.retain=0 && attach f &&
+	raises_missed_events f && has_walked f &&
+	test "$(requests f)" -gt 500 && umount_zkfs f
+'
+
+test_expect_success RELEASED 'so it does with release 1.2.0' '
+	zkfsd=$release_dir/zkfsd && serve released && zkfsd= && attach r &&
+	raises_missed_events r && has_walked r && umount_zkfs r
+'
+
+test_done
