@@ -26,6 +26,7 @@ EXTRA_DIST += \
 	%D%/world.py \
 	%D%/znodes.py \
 	%D%/steps/__init__.py \
+	%D%/steps/absences.py \
 	%D%/steps/checks.py \
 	%D%/steps/clients.py \
 	%D%/steps/descriptors.py \

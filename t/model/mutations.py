@@ -27,6 +27,14 @@ MUTATIONS = {
         2, "fs/events/change_raise.c", "inject_attrs(fs, dir, path);", ";"),
     "no-events-after-outage": Mutation(
         4, "fs/events/change.c", "compare_begin(fs->change->compare, true);", ""),
+    "no-event-for-missed-name": Mutation(
+        4, "fs/events/compare.c", "changed->kind == ZK_CHANGED_CHILDREN", "true"),
+    "reconnection-keeps-changes": Mutation(
+        4, "fs/events/compare.c", "znode_outdate(compare->fs, changed);", ""),
+    "refusal-is-taken-for-no-change": Mutation(
+        4, "fs/events/compare.c", "begin_walk(compare);\n\t\treturn;", ""),
+    "proof-keeps-changed-acl": Mutation(
+        4, "fs/core/znode_proof.c", "znode_outdate(fs, &changed);", ";"),
 
     "commit-does-not-compare": Mutation(
         1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),

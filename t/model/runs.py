@@ -13,6 +13,7 @@ import steps  # noqa: F401
 from expect import Failure, Inapplicable
 from pick import MODES, STEPS, Picker
 from setups import Setup
+from steps import absences
 from world import World
 
 LAST_STEP = ("compare_all",)
@@ -72,6 +73,7 @@ class Run:
             with contextlib.suppress(Inapplicable):
                 if (step := picker.step())[0] not in self.options.without:
                     yield step
+        yield from (step for step in absences.rounds(picker) if step[0] not in self.options.without)
         if self.setup.ends_with_link and "link_top" not in self.options.without:
             yield from [LAST_STEP, ("link_top",), ("restore_top",)]
 

@@ -10,7 +10,17 @@ from relay import Relay
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "lib"))
 from proxy import hang_up  # noqa: E402
-from raw import CLOSE, Client, request  # noqa: E402
+from raw import CLOSE, GET_DATA, SYNC, Client, request, string  # noqa: E402
+
+
+def ask_server(port, path, rest):
+    """The reply to a getData of an extension, in a new session that has caught up."""
+    with contextlib.closing(Client(port, PATIENCE_SECONDS)) as client:
+        client.connect()
+        client.send_frame(request(1, SYNC, string(b"/")))
+        client.send_frame(request(2, GET_DATA, string(path) + rest))
+        client.send_frame(request(3, CLOSE))
+        return [client.frame(), client.frame()][1]
 
 
 class Wire(Relay):

@@ -8,5 +8,5 @@ A step is a function of the world and of plain values, so that it can be printed
 3 is its weight, and the lambda chooses its arguments with a Picker (pick.py). Shrinking runs steps
 in other states than they were chosen for, so a step begins with require() for what it needs.
 """
-from . import (checks, clients, descriptors, handovers, locks, outages, paths,  # noqa: F401
-               races, storms, undo)
+from . import (absences, checks, clients, descriptors, handovers, locks, outages,  # noqa: F401
+               paths, races, storms, undo)

@@ -97,7 +97,7 @@ def restart_own_server(mount, number):
 
 @step(0.5, lambda pick: (pick.among(*range(pick.world.servers.kind.count)),
                          pick.among("SIGTERM", "SIGKILL")))
-def restart_server(world, number, signal_name):
+def restart_server(world, number, signal_name, loses_history=False):
     """Sessions, descriptors and locks survive it."""
     world.znodes.close()
     for mount in world.mounts:
@@ -106,6 +106,8 @@ def restart_server(world, number, signal_name):
             disconnect(world, mount.number, "cut")
     if daemon := world.servers.daemons.get(number):
         (daemon.stop if signal_name == "SIGTERM" else daemon.kill)()
+        for file in world.folder.glob(f"server{number}/data/*/history.*") if loses_history else ():
+            file.unlink()
         daemon.start()
     else:
         restart_own_server(world.mounts[number], signal.Signals[signal_name])
