@@ -141,17 +141,23 @@ test_expect_success 'an unreadable file is polled, without the rest of the tree'
 	test $(($(calls) - calls)) -lt 1000 && set_acl /t/4/4 $all
 EOT
 
-test_expect_success 'a setACL that the mount has learned of is found without a walk' - <<\EOT
-	chmod 755 other/t/6/6 && watch_tree posix &&
-	runs_after eval "set_acl /t/6/6 $all && sync m && stat m/t/6/6"
-EOT
-
 create_unreadable () {
 	zk run "$1" <<-\EOF
 	from kazoo.security import ACL, ANYONE_ID_UNSAFE
 	zk.create(args[0], acl=[ACL(30, ANYONE_ID_UNSAFE)])
 	EOF
 }
+
+test_expect_success 'what the mount learns without an event is found without a walk' - <<\EOT
+	chmod 755 other/t/6/6 && watch_tree posix &&
+	runs_after eval "set_acl /t/6/6 $all && sync m && stat m/t/6/6" &&
+	runs_after eval 'create_unreadable /t/6/secret && sync m && stat m/t/6'
+EOT
+
+test_expect_success 'a directory that this mount makes unreadable loses its entries' - <<\EOT
+	watch_tree posix && test_when_finished "set_acl /t/5 $all" &&
+	runs_after setfattr -n user.zk.acl -v world:anyone:cdwa m/t/5
+EOT
 
 test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	mkdir -p other/small/d && echo 1 | tee other/small/poke other/small/d/f &&
