@@ -98,9 +98,24 @@ append_and_stay_open () {
 	exec 7>>"$1" && test_when_finished 'exec 7>&-' && echo more >&7
 }
 
-# reconnect: m gets a new connection, and "a" walks the tree.
-reconnect () {
-	calls=$(calls) && stop_proxy proxy && start_proxy proxy &&
+# Other changes push all earlier ones out of the journal. With watch=nodes, only events of what the
+# mount has asked about get there, so its own writes are the flood.
+flood () {
+	flood_dir=m/flood$(printf "/%0200d" $(seq 15)) && mkdir -p "$flood_dir" &&
+	for i in $(seq 400)
+	do
+		echo "$i" >"$flood_dir/f" || return 1
+	done
+}
+
+# paused COMMAND...: "a" does not look meanwhile.
+paused () {
+	silence "$(reaper_of a)" && test_when_finished "kill -s CONT $(reaper_of a)" &&
+	"$@" && kill -s CONT "$(reaper_of a)"
+}
+
+walk () {
+	paused eval 'flood && calls=$(calls)' &&
 	wait_for 30 "test \$(calls) -gt $((calls + 1000))" && look
 }
 
@@ -119,7 +134,7 @@ do
 		runs_after zk set /t/moved/deep/f/.ephemeral moved &&
 		runs_after zk rmr /t/moved &&
 		runs_after zk set /t/9/9 last &&
-		look && look && count=$(run_count) && reconnect && test_equal "$count" "$(run_count)"
+		look && look && count=$(run_count) && walk && test_equal "$count" "$(run_count)"
 	EOT
 done
 
@@ -154,6 +169,14 @@ test_expect_success 'what the mount learns without an event is found without a w
 	runs_after eval 'create_unreadable /t/6/secret && sync m && stat m/t/6'
 EOT
 
+if test "$TEST_SERVER" = zkfsd
+then
+	test_expect_success 'zkfsd is asked about what no event reports' - <<-\EOT
+		chmod 755 other/t/6/7 && watch_tree posix,timeout=2 &&
+		runs_after set_acl /t/6/7 $all && runs_after create_unreadable /t/7/secret
+	EOT
+fi
+
 test_expect_success 'a directory that this mount makes unreadable loses its entries' - <<\EOT
 	watch_tree posix && test_when_finished "set_acl /t/5 $all" &&
 	runs_after setfattr -n user.zk.acl -v world:anyone:cdwa m/t/5
@@ -166,25 +189,43 @@ test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
 EOT
 
+journal_loses_a_change () {
+	position=$(getfattr --only-values -n user.zk.journal m/t) && zk set /t/7/7 early && sync m &&
+	test_equal 7 "$(getfattr --only-values -n "user.zk.journal.$position" m/t)" && flood &&
+	test_fails_with 'too large' getfattr -n "user.zk.journal.$position" m/t
+}
+
 test_expect_success 'a change is found after the journal has dropped it' - <<\EOT
-	watch_tree posix && look && reaper=$(reaper_of a) &&
-	position=$(getfattr --only-values -n user.zk.journal m/t) &&
-	silence $reaper && test_when_finished "kill -s CONT $reaper" &&
-	zk set /t/7/7 early && sync m &&
-	test_equal 7 "$(getfattr --only-values -n user.zk.journal.$position m/t)" &&
-	zk run <<-\EOF &&
-	path = zk.create("/" + "n" * 10000)
-	for _ in range(120):
-	    zk.set(path, b"")
-	zk.delete(path)
-	EOF
-	sync m && test_fails_with 'too large' getfattr -n user.zk.journal.$position m/t &&
-	kill -s CONT $reaper && wait_for 20 'test $(run_count) = 2'
+	watch_tree posix && runs_after paused journal_loses_a_change
 EOT
 
-test_expect_success 'a change during a disconnection is found' - <<\EOT
+# cut_off COMMAND...: neither m nor "a" sees anything of it before the next connection.
+cut_off () {
+	stop_proxy proxy && "$@" && start_proxy proxy &&
+	wait_for 30 'test "$(status_of m state)" = CONNECTED'
+}
+
+for options in posix watch=nodes
+do
+	test_expect_success "$options: a change during a disconnection is found" - <<-\EOT
+		watch_tree $options && runs_after paused cut_off zk set /t/8/8 missed &&
+		runs_after cut_off come_and_go
+	EOT
+done
+
+test_expect_success 'a reconnection causes a walk only if the server cannot name the changes' - <<\EOT
+	watch_tree posix && look && calls=$(calls) && runs_after cut_off zk set /t/8/9 missed &&
+	look && look && calls=$(($(calls) - calls)) &&
+	case $TEST_SERVER in
+	zkfsd) test $calls -lt 1000 ;;
+	*) test $calls -gt 1000 ;;
+	esac
+EOT
+
+test_expect_success 'the journal of a new mount is not taken for that of the old one' - <<\EOT
 	watch_tree posix &&
-	runs_after eval 'stop_proxy proxy && zk set /t/8/8 missed && start_proxy proxy'
+	runs_after paused eval 'umount_zkfs m && zk set /t/8/7 missed && mount_in_background m posix &&
+		getfattr -n user.zk.journal m/t'
 EOT
 
 test_expect_success RELEASED 'a mount of 1.2.0, which has no journal, is polled' - <<\EOT

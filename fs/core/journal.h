@@ -18,7 +18,8 @@
  *  - a reply is about a znode whose changes no event will report, so that its reader asks again.
  *
  * A setACL by another client, and a new child that the session may not read, are therefore missing
- * until the mount learns of them.
+ * until the mount learns of them. After a reconnection, the journal gets the paths that the server
+ * names as changed, or is cleared.
  *
  * A position counts the bytes that were ever added. The journal stays empty until the first
  * position is taken, and drops its older half when it is full. A zeroed struct is ready for use.

@@ -198,12 +198,13 @@ static int examine(struct scan *scan, struct entry *entry, int fd, uint64_t plac
 
 /* ---- the whole tree ---- */
 
+/* The session identifies the mount, and so its journal, which lasts through reconnections. */
 static uint64_t origin_of(const struct target *target)
 {
 	const uint64_t fields[] = {(uint64_t)target->mount_id, target->link_times};
 
 	return hash(hash(0, fields, sizeof(fields)), target->connection,
-		    strlen(target->connection));
+		    strcspn(target->connection, "."));
 }
 
 static bool must_walk(const struct fingerprint *fingerprint, const struct target *target)

@@ -11,14 +11,14 @@
  * The hash of each file is kept, and a file is examined again only if the mount's journal
  * (fs/core/journal.h) names it. The whole tree is walked
  *
- *  - on another mount or connection, and without one;
+ *  - on another mount or session, and without a quorum;
  *  - if the mount has no journal, or has dropped the part that is needed;
- *  - after a second for each of its files, because ZooKeeper reports neither a setACL nor a new
- *    znode that the session may not read.
+ *  - after a second for each of its files, because no event reports a setACL or a new znode that
+ *    the session may not read, and only a zkfsd can be asked about them.
  */
 struct fingerprint {
 	struct directory *root; /* NULL: nothing is kept */
-	uint64_t origin;        /* the hash of the mount, its connection and the links on the way */
+	uint64_t origin;        /* the hash of the mount, its session and the links on the way */
 	uint64_t position;      /* in the journal, before the last update; 0: there is none */
 	msec_t walked_ms;       /* when the last walk of the whole tree ended */
 	size_t examined_count;  /* by the last update */
