@@ -12,14 +12,16 @@
 #include "src/base/number.h"
 
 enum {
-	/* The recent nodes may take this share of the limit, and the cache always may. */
+	/*
+	 * Shares of the limit. That of the nodes is fixed, and does not yield to a growing cache: they
+	 * would leave holes in the heap that are too small for its entries.
+	 */
+	NODES_SHARE = 8,
 	RECENT_SHARE = 16,
-	CACHE_SHARE = 16,
+	CACHE_SHARE_MIN = 16,
 	RECENT_COUNT_MIN = 16,
 	/* A sync makes a system call for each recent node. */
 	RECENT_COUNT_MAX = 20000,
-	/* Pruning begins this share below the limit, because the kernel answers later. */
-	SLACK_SHARE = 64,
 	WARNING_SHARE = 4,
 	WARNING_SIZE_MIN = 4 << 20,
 };
@@ -63,10 +65,10 @@ static bool shrink(struct fs *fs)
 		node_table_age(fs, (size_t)number_min(number_max(recent_count, RECENT_COUNT_MIN),
 						      RECENT_COUNT_MAX));
 
-	if ((int64_t)used_size(fs) > limit - limit / SLACK_SHARE && !pruning_off_reason(fs))
+	if ((int64_t)fs->nodes.size > limit / NODES_SHARE && !pruning_off_reason(fs))
 		has_more |= node_table_prune(fs);
 	fs->znodes.cost_max = (size_t)number_max(limit - (int64_t)(fs->nodes.size + fs->past->size),
-						 limit / CACHE_SHARE);
+						 limit / CACHE_SHARE_MIN);
 	return znode_cache_shrink(fs) || has_more;
 }
 
@@ -100,6 +102,7 @@ static void on_turn(uv_prepare_t *before_wait)
 
 	if (!has_more)
 		warn_of_excess(memory);
+	has_more |= inval_continue(fs);
 	heap_trim_step(&memory->trim, now_ms, used_size(fs));
 	/* The call fails only for a closed handle. */
 	if (has_more || memory->trim.due_ms != INT64_MAX)

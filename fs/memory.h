@@ -6,11 +6,11 @@
 /*
  * Keeps the nodes, the cache of znodes and the past within the option cache=, and returns freed
  * memory to the system. It works in short slices between the turns of the loop, so no handler finds
- * a node or an entry gone in the middle of its work.
+ * a node or an entry gone in the middle of its work. The slices also drive inval_continue.
  *
- * Idle inodes go first, because the cache can answer their next lookup. The kernel keeps those that
- * are in use, and before Linux 6.18 all of them. They then displace the cache, except for a small
- * share that read-ahead needs, and may exceed the limit.
+ * Idle inodes are pruned beyond an eighth of the limit. The kernel keeps those that are in use, and
+ * before Linux 6.18 all of them. They then displace the cache, except for a small share that
+ * read-ahead needs, and may exceed the limit.
  */
 struct memory *memory_new(struct fs *fs);
 void memory_free(struct memory *memory);

@@ -209,6 +209,7 @@
  *	compare_names.c     the names of a directory, for that
  *	compare_path.c      what the answer about one path means
  *	compare_impl.h      what those three share
+ *	path_ring    the latest deletions, which it must not report again
  *	inject       the queue of changes that the notifier repeats on the mount
  *	inject_answer.c     answers the notifier's own requests
  *	inject_queue.c      merges and queues its commands

@@ -160,11 +160,30 @@ bool inval_cached(struct fs *fs, struct node *node)
 	return true;
 }
 
+void inval_all_inodes_soon(struct fs *fs)
+{
+	list_splice(&fs->nodes.outdated, &fs->nodes.cached);
+}
+
+bool inval_continue(struct fs *fs)
+{
+	struct list *at;
+
+	for (int i = 0; i < NODE_SLICE_COUNT && (at = list_first(&fs->nodes.outdated)); i++) {
+		/* A node that stays in a list is invalidated again by its next change. */
+		if (!inval_cached(fs, list_item(at, struct node, cached_link))) {
+			list_remove(at);
+			list_append(&fs->nodes.cached, at);
+		}
+	}
+	return !list_is_empty(&fs->nodes.outdated);
+}
+
 void inval_all_inodes(struct fs *fs)
 {
-	/* A node that stays in the list is invalidated again by its next change. */
-	list_for_each_safe (&fs->nodes.cached, at)
-		(void)inval_cached(fs, list_item(at, struct node, cached_link));
+	inval_all_inodes_soon(fs);
+	while (inval_continue(fs))
+		continue;
 }
 
 bool inval_can_prune(const struct fs *fs)

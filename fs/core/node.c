@@ -283,6 +283,7 @@ void node_table_init(struct fs *fs)
 	list_init(&fs->nodes.idle);
 	list_init(&fs->nodes.abandoned);
 	list_init(&fs->nodes.cached);
+	list_init(&fs->nodes.outdated);
 	list_init(&fs->nodes.detached);
 	list_init(&fs->nodes.changed);
 	list_init(&fs->nodes.to_check);

@@ -119,7 +119,7 @@ struct node {
 	bool lacks_writes;         /* the ending mount has discarded some since the last commit */
 	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
-	struct list cached_link;   /* in node_table.cached */
+	struct list cached_link;   /* in node_table.cached or outdated */
 	struct attrs shown;        /* the mode, owner and group that the kernel got last */
 	bool is_being_set;         /* a SETATTR awaits its reply */
 	unsigned shown_count;      /* of the replies with attributes */
@@ -161,6 +161,7 @@ struct node_table {
 	struct list idle;
 	struct list abandoned; /* the directories whose last child has left */
 	struct list cached;    /* the nodes whose attributes the kernel may have cached */
+	struct list outdated;  /* those of them that inval_all_inodes_soon has yet to reach */
 	struct list detached;  /* the live nodes that were detached since the last sync */
 	struct list changed;   /* the nodes whose type a reported change may have outdated */
 	struct list to_check;  /* those of them that a sync waits for */

@@ -114,10 +114,14 @@ bool znode_is_busy(const struct znode *znode)
 	       list_is_linked(&znode->arming);
 }
 
-/* Whether the entry stays although nothing is known of its znode. */
+/*
+ * Whether the entry stays until it is evicted, although nothing is known of its znode. The next ACL
+ * is compared with its attributes.
+ */
 static bool is_remembered(const struct znode *znode)
 {
-	return znode_is_remembered(znode) || (znode->is_kept && !znode->is_gone);
+	return znode_is_remembered(znode) ||
+	       (!znode->is_gone && (znode->is_kept || znode->attrs.has));
 }
 
 static void make_newest(struct znode_cache *cache, struct znode *znode)

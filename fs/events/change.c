@@ -312,7 +312,7 @@ void change_disconnected(struct fs *fs)
 {
 	compare_interrupted(fs->change->compare);
 	/* Only attributes, which takes no lock; cached names end by their lifetimes. */
-	inval_all_inodes(fs);
+	inval_all_inodes_soon(fs);
 }
 
 void change_went_back(struct fs *fs)

@@ -405,7 +405,7 @@ struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, 
 	list_init(&compare->asked);
 	list_init(&compare->names);
 	map_init(&compare->old_lists);
-	map_init(&compare->deleted);
+	path_ring_init(&compare->deleted);
 	map_init(&compare->own);
 	map_init(&compare->told);
 	return compare;
@@ -420,9 +420,8 @@ void compare_free(struct compare *compare)
 	list_splice(&compare->waiting, &compare->asked); /* the client is gone: no answer comes */
 	list_for_each_safe (&compare->waiting, at)
 		compare_item_free(list_item(at, struct compare_item, link));
-	compare_clear_notes(&compare->deleted);
 	map_release(&compare->old_lists);
-	map_release(&compare->deleted);
+	path_ring_release(&compare->deleted);
 	map_release(&compare->own);
 	map_release(&compare->told);
 	free(compare);

@@ -3,6 +3,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/events/compare.h"
+#include "fs/events/path_ring.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
 
@@ -67,9 +68,9 @@ struct compare {
 	struct map old_lists; /* this and the next: see compare_names.c */
 	struct list names;
 
-	struct map deleted; /* notes of ends that were told */
-	struct map own;     /* of own writes during a comparison */
-	struct map told;    /* of what was told during a comparison */
+	struct path_ring deleted; /* the ends that were told */
+	struct map own;           /* notes of own writes during a comparison */
+	struct map told;          /* of what was told during a comparison */
 };
 
 /* ---- compare_path.c ---- */

@@ -59,14 +59,6 @@ static void note_drop(struct map *notes, struct note *note)
 	free(note);
 }
 
-static void note_remove(struct map *notes, struct bytes path)
-{
-	struct note *note = note_find(notes, path);
-
-	if (note)
-		note_drop(notes, note);
-}
-
 void compare_clear_notes(struct map *notes)
 {
 	map_for_each (notes, at)
@@ -95,7 +87,7 @@ void compare_own(struct compare *compare, enum zk_event_type kind, struct bytes 
 	struct note *own;
 
 	if (kind == ZK_EVENT_NODE_CREATED)
-		note_remove(&compare->deleted, path);
+		path_ring_remove(&compare->deleted, path);
 	if (compare->phase == COMPARE_COMPLETE)
 		return;
 	own = note_get(&compare->own, path);
@@ -135,7 +127,7 @@ static bool is_changed_by_us(const struct compare *compare, struct bytes path,
 void compare_told(struct compare *compare, enum zk_event_type type, struct bytes path)
 {
 	if (type == ZK_EVENT_NODE_CREATED)
-		note_remove(&compare->deleted, path);
+		path_ring_remove(&compare->deleted, path);
 	if (compare->phase != COMPARE_COMPLETE)
 		note_get(&compare->told, path)->told |= 1u << type;
 }
@@ -149,8 +141,7 @@ bool compare_was_told(const struct compare *compare, enum zk_event_type type, st
 
 void compare_deleted(struct compare *compare, struct bytes path)
 {
-	note_remove(&compare->deleted, path); /* so that it is the latest */
-	(void)note_get(&compare->deleted, path);
+	path_ring_add(&compare->deleted, path);
 }
 
 /* A path may be compared twice, as a node and as a name, so the comparison notes what it tells. */
@@ -190,7 +181,7 @@ static void compare_attrs(const struct compare_item *item, struct znode *znode)
 
 void compare_name_gone(struct compare *compare, struct bytes path)
 {
-	if (!note_find(&compare->deleted, path) && !is_gone_by_us(compare, path))
+	if (!path_ring_has(&compare->deleted, path) && !is_gone_by_us(compare, path))
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 }
 
@@ -209,7 +200,7 @@ static void compare_name(const struct compare_item *item, struct znode *znode)
 	    compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))
 		return;
 	if (item->was_known && item->czxid != znode->stat.czxid &&
-	    !note_find(&compare->deleted, path))
+	    !path_ring_has(&compare->deleted, path))
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 	compare_tell(compare, ZK_EVENT_NODE_CREATED, path);
 }

@@ -20,6 +20,7 @@ fs_libfs_a_SOURCES += \
 	%D%/new_calls.c %D%/new_calls.h \
 	%D%/notifier.c %D%/notifier.h \
 	%D%/overflow.c %D%/overflow.h \
+	%D%/path_ring.c %D%/path_ring.h \
 	%D%/prefetch.c %D%/prefetch.h \
 	%D%/reach.c %D%/reach.h \
 	%D%/readers.c %D%/readers.h \

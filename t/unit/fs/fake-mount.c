@@ -110,7 +110,7 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 {
 }
 
-void inval_all_inodes(struct fs *fs)
+void inval_all_inodes_soon(struct fs *fs)
 {
 }
 
