@@ -87,7 +87,7 @@ static const char usage[] =
 	"\n"
 	"Other mount options:\n"
 	"  cache=SIZE             memory for cached znodes and inodes, e.g. 64m\n"
-	"                         (default 240m, or less if memory is limited)\n"
+	"                         (default 230m, or less if memory is limited)\n"
 	"  history.retain=TIME    how long a private server keeps old values, e.g. 2h\n"
 	"                         (default 1d; 0 turns history off)\n"
 	"  loglevel=LEVEL         error, warn, info (default) or debug\n"
@@ -291,7 +291,7 @@ static bool set_cache(struct fs_options *options, const char *value)
 /* A server of the mount's own needs most of their common memory. */
 static int64_t default_cache_size(const struct fs_options *options)
 {
-	enum { CACHE_SIZE = 240 << 20, SHARE_ALONE = 4, SHARE_WITH_SERVER = 16 };
+	enum { CACHE_SIZE = 230 << 20, SHARE_ALONE = 4, SHARE_WITH_SERVER = 16 };
 	size_t share = options->source_kind == FS_SOURCE_ENSEMBLE ? SHARE_ALONE : SHARE_WITH_SERVER;
 
 	return number_min((int64_t)(memory_limit_of_process(0) / share), CACHE_SIZE);
