@@ -91,7 +91,9 @@ test_expect_success 'what has changed is read again and raised, and nothing else
 	test "$(requests m)" -lt 150
 '
 
-test_expect_success 'a file without an inode is not read from the old cache' '
+# A remount makes the kernel drop the unused inodes.
+test_expect_success ROOT 'a file without an inode is not read from the old cache' '
+	mount -i -n -o remount "$PWD/m" &&
 	disconnect m && cli set /tree/2 new && cli delete /tree/3 && reconnect m &&
 	cat m/tree/1 && costs_less 20 m cat m/tree/1?? &&
 	test_equal new "$(cat m/tree/2)" && test ! -e m/tree/3 && ! has_walked m

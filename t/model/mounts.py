@@ -64,6 +64,10 @@ class Mount:
             eventually(lambda: self.status().get("inotify") != "on", "inotify is on")
             self.inspector.must("scan_mirror", "")
 
+    def forget_inodes(self):
+        """A remount makes the kernel drop the unused inodes of this one file system."""
+        subprocess.run(["mount", "-i", "-n", "-o", "remount", self.point], check=True)
+
     @contextlib.contextmanager
     def late_events(self):
         """Stops the notifier, so that local calls overtake the events of remote changes."""

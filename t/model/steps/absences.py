@@ -25,7 +25,7 @@ def rounds(pick):
     """The mount finds the changes by the server's answer, or by a walk if the history is lost."""
     for _ in range(ROUND_COUNT):
         number = pick.mount()
-        yield "leave", number
+        yield "leave", number, pick.chance(0.5)
         for name in pick.random.choices(CHANGES, k=5):
             with contextlib.suppress(Inapplicable):
                 yield name, *STEPS[name].choose(pick)
@@ -38,12 +38,14 @@ def rounds(pick):
 
 
 @step(0)
-def leave(world, number):
-    """The cache is full when the connection is cut."""
+def leave(world, number, forgets_inodes):
+    """The cache is full when the connection is cut, also of files that the kernel does not hold."""
     mount = world.mounts[number]
     require(mount.wire)
     lockstep.prepare(world, mount)
     judges.check_synced_tree(world, mount)
+    if forgets_inodes:
+        mount.forget_inodes()
     disconnect(world, number, "cut")
 
 
