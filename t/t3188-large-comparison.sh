@@ -41,4 +41,18 @@ test_expect_success 'no turn takes 50 ms at the loss or the return of the connec
 	test ! -e m/big/0 && test -e "m/big/$count"
 '
 
+received () {
+	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
+}
+
+test_expect_success 'a file that the cache has no space for costs one request' '
+	umount_zkfs m && mount_in_background small timeout=600,cache=1m "$(cat way/addr)" &&
+	seq 5000 6000 | sed s,^,small/big/, | xargs stat >/dev/null && stop_proxy way &&
+	wait_for 30 "! grep \"^state CONNECTED\" small/.zkfs/status" &&
+	before=$(received) && start_proxy way &&
+	wait_for 60 "grep \"^state CONNECTED\" small/.zkfs/status" && sync small &&
+	requests=$(($(received) - before)) &&
+	test "$requests" -ge "$count" && test "$requests" -lt $((count + count / 10))
+'
+
 test_done

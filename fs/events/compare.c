@@ -1,8 +1,10 @@
 #include "fs/events/compare_impl.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 #include "fs/core/name.h"
+#include "fs/core/reply.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -69,18 +71,52 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	note_answered(item);
 }
 
-static void ask(struct compare_item *item)
+static void ask_cache(struct compare_item *item)
+{
+	struct bytes path = bytes_of_text(item->path);
+
+	if (item->is_name)
+		znode_get(item->compare->fs, path, ZNODE_STAT, on_znode, item);
+	else
+		znode_get_shown(item->compare->fs, path, on_znode, item);
+}
+
+static void on_probe(const struct zk_reply *reply, void *data)
+{
+	struct compare_item *item = data;
+	struct zk_stat stat;
+
+	if (!is_of_this_round(item))
+		ask_again(item);
+	else if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NONODE)
+		on_znode(item, ZK_NONODE, ENOENT, NULL);
+	else if (reply_stat(reply, &stat) && compare_is_unchanged(item, &stat))
+		note_answered(item);
+	else
+		ask_cache(item);
+}
+
+/* A new entry would need the ACL too, and would push a useful one out of the cache. */
+static bool probe(struct compare_item *item)
 {
 	struct fs *fs = item->compare->fs;
-	struct bytes path = bytes_of_text(item->path);
-	const struct znode *znode = znode_peek(fs, path);
+	struct zk_request request;
+	uint64_t id;
+
+	if (!item->lacks_attrs || item->is_named || item->is_dir || fs->znodes.one_shot)
+		return false;
+	zk_request_exists(&request, bytes_of_text(item->path), false);
+	return client_submit(fs->client, &request, on_probe, item, &id) == 0;
+}
+
+static void ask(struct compare_item *item)
+{
+	const struct znode *znode = znode_peek(item->compare->fs, bytes_of_text(item->path));
 
 	item->lacks_attrs = !znode || !znode->attrs_czxid;
 	note_asked(item);
-	if (item->is_name)
-		znode_get(fs, path, ZNODE_STAT, on_znode, item);
-	else
-		znode_get_shown(fs, path, on_znode, item);
+	if (!probe(item))
+		ask_cache(item);
 }
 
 static struct compare_item *add_node(struct compare *compare, const struct node *node)
@@ -188,8 +224,10 @@ static void take_changed(struct compare *compare, const struct zk_changed_znode 
 								      : add_name(compare, changed);
 
 	znode_outdate(compare->fs, changed);
-	if (item)
-		item->has_new_acl = changed->kind == ZK_CHANGED_ACL;
+	if (!item)
+		return;
+	item->is_named = true;
+	item->has_new_acl = changed->kind == ZK_CHANGED_ACL;
 }
 
 static void take_answer(struct compare *compare, const struct zk_reply *reply)

@@ -30,6 +30,7 @@ struct compare_item {
 	bool is_name;   /* a name in a live directory; else a live node */
 	bool was_known; /* watchers may have known that name */
 	bool is_dir;
+	bool is_named; /* by the server, as changed */
 	bool has_new_acl;
 	bool lacks_attrs; /* the cache can't tell whether they have changed */
 	zxid_t czxid;     /* of the node, or of what was known by that name; or 0 */
@@ -82,6 +83,8 @@ void compare_item_free(struct compare_item *item);
 /* Whether the node is live, and was there when the comparison began. node may be NULL. */
 bool compare_takes_node(const struct compare *compare, const struct node *node);
 
+/* Whether the Stat alone shows that a file has nothing to tell. */
+bool compare_is_unchanged(const struct compare_item *item, const struct zk_stat *stat);
 /* Tell how the answer differs from what watchers know. */
 void compare_answer(const struct compare_item *item, int32_t code, struct znode *znode);
 /* A name that watchers may have known does not exist. */

@@ -172,6 +172,14 @@ static bool may_have_new_attrs(const struct compare *compare, const struct znode
 	       (znode->stat.pzxid > compare->seen_zxid || znode->stat.ephemeral_owner);
 }
 
+bool compare_is_unchanged(const struct compare_item *item, const struct zk_stat *stat)
+{
+	zxid_t seen_zxid = item->compare->seen_zxid;
+
+	return (!item->czxid || stat->czxid == item->czxid) && stat->mzxid <= seen_zxid &&
+	       stat->pzxid <= seen_zxid && !(stat->aversion > 0 && stat->ephemeral_owner);
+}
+
 static void compare_attrs(const struct compare_item *item, struct znode *znode)
 {
 	if ((item->is_name || item->lacks_attrs) &&

@@ -275,6 +275,7 @@ void znode_acl_ask(struct fs *of, struct znode *znode)
 void znode_acl_check(struct znode *znode)
 {
 	znode->acl.is_known = true;
+	znode->attrs_czxid = znode->stat.czxid;
 }
 
 void znode_acl_drop(struct znode_cache *cache, struct znode *znode)

@@ -253,6 +253,24 @@ static void a_list_that_a_read_replaces_is_compared(void **state)
 	assert_raised("DELETE /d/old");
 }
 
+static void a_file_that_is_not_cached_is_compared_by_its_stat(void **state)
+{
+	znode_peek(fs, bytes_of_text("/d/f"))->attrs_czxid = 0;
+	lose_connection();
+	fake_znodes_set("/d/f");
+	fake_znodes_delete("/d/old");
+	fake_znodes_create("/d/old");
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/f, DELETE /d/old, CREATE /d/old");
+	znode_peek(fs, bytes_of_text("/d/f"))->attrs_czxid = 0;
+	lose_connection();
+	fake_znodes_create("/d/f/child");
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/f");
+}
+
 static void only_what_the_server_names_is_compared(void **state)
 {
 	zxid_t czxid = fake_znodes_stat("/d/old").czxid;
@@ -712,6 +730,7 @@ int main(void)
 		test(a_node_that_a_lookup_replaces_is_compared),
 		test(a_node_that_the_kernel_forgets_is_compared_as_a_name),
 		test(a_list_that_a_read_replaces_is_compared),
+		test(a_file_that_is_not_cached_is_compared_by_its_stat),
 		test(only_what_the_server_names_is_compared),
 		test(the_end_of_a_name_that_an_event_has_told_is_raised),
 		test(an_event_is_no_difference),
