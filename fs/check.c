@@ -95,7 +95,8 @@ static void check_node(const struct fs *fs, const struct node *node)
 	ASSERT(!node->attached ||
 	       map_find(&fs->nodes.by_key, bytes_of_text(node->key)) == &node->slot.by_key);
 	ASSERT((node->znode != NULL) == (node->attached && node_has_znode(node)));
-	ASSERT(!node->znode || node->znode == znode_peek(fs, path));
+	/* znode_peek would make the entry forget what a reconnection can keep. */
+	ASSERT(!node->znode || &node->znode->by_path == map_find(&fs->znodes.by_path, path));
 	ASSERT(!node->znode || node->znode->use_count > 0);
 }
 

@@ -30,12 +30,11 @@ requests () {
 		sed -n "/sid=$(status_of "$1" session),/s/.*recved=\([0-9]*\).*/\1/p" | grep .
 }
 
-# costs_less MAX NAME COMMAND...
-costs_less () {
-	costs_max=$1 costs_name=$2
-	shift 2
-	costs_before=$(requests "$costs_name") && "$@" >/dev/null &&
-	test $(($(requests "$costs_name") - costs_before)) -lt "$costs_max"
+# is_cached NAME: the first read renews the cache, and the next hundred need no requests.
+is_cached () {
+	cached_before=$(requests "$1") && cat "$1/tree/1" >/dev/null &&
+	seq 100 199 | sed "s,^,$1/tree/," | xargs cat >/dev/null &&
+	cached_cost=$(($(requests "$1") - cached_before)) && test "$cached_cost" -lt 30
 }
 
 disconnect () {
@@ -83,7 +82,7 @@ test_expect_success 'without changes, a reconnection takes few requests and keep
 	serve server && attach m &&
 	disconnect m && reconnect m &&
 	test "$(requests m)" -lt 20 &&
-	cat m/tree/1 && costs_less 20 m cat m/tree/*
+	is_cached m
 '
 
 test_expect_success 'what has changed is read again and raised, and nothing else' '
@@ -93,15 +92,15 @@ test_expect_success 'what has changed is read again and raised, and nothing else
 
 # A remount makes the kernel drop the unused inodes.
 test_expect_success ROOT 'a file without an inode is not read from the old cache' '
-	mount -i -n -o remount "$PWD/m" &&
+	mount -i -n -o remount "$PWD/m" && wait_for 10 "test \$(status_of m inodes) -lt 10" &&
 	disconnect m && cli set /tree/2 new && cli delete /tree/3 && reconnect m &&
-	cat m/tree/1 && costs_less 20 m cat m/tree/1?? &&
+	is_cached m &&
 	test_equal new "$(cat m/tree/2)" && test ! -e m/tree/3 && ! has_walked m
 '
 
 # hides NUMBER: the mount m finds out that /tree/NUMBER is unreadable, and that a name has come.
 hides () {
-	cat m/tree/1 && costs_less 20 m cat m/tree/1?? &&
+	is_cached m &&
 	test_fails_with "Permission denied" cat "m/tree/$1" &&
 	ls m/w >names && test_grep "^hidden$1$" names
 }

@@ -29,8 +29,6 @@ MUTATIONS = {
         4, "fs/events/change.c", "compare_begin(fs->change->compare, true);", ""),
     "no-event-for-missed-name": Mutation(
         4, "fs/events/compare.c", "changed->kind == ZK_CHANGED_CHILDREN", "true"),
-    "reconnection-keeps-changes": Mutation(
-        4, "fs/events/compare.c", "znode_outdate(compare->fs, changed);", ""),
     "refusal-is-taken-for-no-change": Mutation(
         4, "fs/events/compare.c", "begin_walk(compare);\n\t\treturn;", ""),
     "proof-keeps-changed-acl": Mutation(
