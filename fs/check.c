@@ -58,6 +58,7 @@ static void check_znode(const struct fs *fs, const struct znode *znode)
 static void check_cache(const struct fs *fs)
 {
 	const struct znode_cache *cache = &fs->znodes;
+	size_t pinned_cost = 0;
 	size_t overhead = 0;
 	size_t size = 0;
 
@@ -69,9 +70,12 @@ static void check_cache(const struct fs *fs)
 			bytes_size(znode->children.encoded) + bytes_size(znode->acl.list.encoded) +
 			listing_size(znode);
 		overhead += znode->overhead;
+		pinned_cost += znode->pinned_cost;
 	}
 	ASSERT(size == cache->size);
 	ASSERT(overhead == cache->overhead);
+	ASSERT(pinned_cost == cache->pinned_cost && pinned_cost <= size + overhead);
+	ASSERT(length_of(&cache->spared) == cache->spared_count);
 	ASSERT(cache->arming_count <= ZNODE_ARMING_MAX);
 	ASSERT(!(cache->watched && cache->one_shot));
 }

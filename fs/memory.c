@@ -12,16 +12,12 @@
 #include "src/base/number.h"
 
 enum {
-	/*
-	 * Shares of the limit. That of the nodes is fixed, and does not yield to a growing cache: they
-	 * would leave holes in the heap that are too small for its entries.
-	 */
-	NODES_SHARE = 8,
-	RECENT_SHARE = 16,
+	/* Shares of the limit. Nodes may exceed theirs while that much of it is still free. */
+	NODES_SHARE = 16,
+	RECENT_SHARE = 32,
+	PINNED_SHARE = 2,
 	CACHE_SHARE_MIN = 16,
 	RECENT_COUNT_MIN = 16,
-	/* A sync makes a system call for each recent node. */
-	RECENT_COUNT_MAX = 20000,
 	WARNING_SHARE = 4,
 	WARNING_SIZE_MIN = 4 << 20,
 };
@@ -56,19 +52,43 @@ static const char *pruning_off_reason(const struct fs *fs)
 	return NULL;
 }
 
+static bool has_too_many_nodes(const struct fs *fs)
+{
+	int64_t share = fs->options->cache_size / NODES_SHARE;
+
+	return (int64_t)fs->nodes.size > share &&
+	       (int64_t)used_size(fs) > fs->options->cache_size - share;
+}
+
+/* A few directories can pin long lists. Only pruning frees those. */
+static bool pins_too_much(const struct fs *fs)
+{
+	return (int64_t)fs->znodes.pinned_cost > fs->options->cache_size / PINNED_SHARE &&
+	       !pruning_off_reason(fs);
+}
+
+/* The kernel caches no attributes of an idle node, so nodes age only when memory is needed. */
+static size_t recent_count_max(const struct fs *fs)
+{
+	int64_t count = fs->options->cache_size / RECENT_SHARE / (int64_t)sizeof(struct node);
+
+	if (pins_too_much(fs))
+		return RECENT_COUNT_MIN;
+	return has_too_many_nodes(fs) ? (size_t)number_max(count, RECENT_COUNT_MIN) : SIZE_MAX;
+}
+
 /* True: there is more to do. */
 static bool shrink(struct fs *fs)
 {
 	int64_t limit = fs->options->cache_size;
-	int64_t recent_count = limit / RECENT_SHARE / (int64_t)sizeof(struct node);
-	bool has_more =
-		node_table_age(fs, (size_t)number_min(number_max(recent_count, RECENT_COUNT_MIN),
-						      RECENT_COUNT_MAX));
+	bool has_more = node_table_age(fs, recent_count_max(fs));
+	size_t taken;
 
-	if ((int64_t)fs->nodes.size > limit / NODES_SHARE && !pruning_off_reason(fs))
+	if ((has_too_many_nodes(fs) || pins_too_much(fs)) && !pruning_off_reason(fs))
 		has_more |= node_table_prune(fs);
-	fs->znodes.cost_max = (size_t)number_max(limit - (int64_t)(fs->nodes.size + fs->past->size),
-						 limit / CACHE_SHARE_MIN);
+	taken = fs->nodes.size + fs->past->size + fs->znodes.pinned_cost;
+	fs->znodes.unpinned_max =
+		(size_t)number_max(limit - (int64_t)taken, limit / CACHE_SHARE_MIN);
 	return znode_cache_shrink(fs) || has_more;
 }
 

@@ -40,6 +40,15 @@ heap_kib () {
 	awk '/^(RssAnon|VmSwap):/ { size += $2 } END { print size }' "/proc/$(mount_pid m)/status"
 }
 
+# The kernel's requests and the server's replies each take a read(2).
+reads_of_mount () {
+	sed -n 's/^syscr: //p' "/proc/$(mount_pid m)/io"
+}
+
+packets_received () {
+	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
+}
+
 # crowd_out: a walk that makes everything else old.
 crowd_out () {
 	ls -lR m/crowd >/dev/null &&
@@ -78,7 +87,7 @@ test_expect_success PRUNE,OWN_MEMORY 'a walk stays within the bound' - <<\EOT
 	test_equal on "$(status_of m pruning)" &&
 	wait_for 10 'test "$(status_of m cache_excess)" = 0' &&
 	test "$(status_of m cached_znodes)" -gt 3000 &&
-	test $(($(heap_kib) - before)) -lt 6500
+	test $(($(heap_kib) - before)) -lt 9000
 EOT
 
 test "$TEST_SERVER" = apache ||
@@ -97,7 +106,7 @@ test_expect_success OWN_MEMORY 'an older kernel keeps the inodes, which are smal
 	test "$(status_of m cached_znodes)" -lt 200 &&
 	test "$(status_of m cache_excess)" -gt $((4 << 20)) &&
 	test_equal 1 "$(grep -c 'exceed its cache size.*Linux 6.18' m.log)" &&
-	test $(($(heap_kib) - before)) -lt $((20000 * 450 / 1024))
+	test $(($(heap_kib) - before)) -lt $((20000 * 550 / 1024))
 EOT
 
 test_expect_success 'a small inode keeps its number and its mode, and shows changes at once' - <<\EOT
@@ -108,6 +117,70 @@ test_expect_success 'a small inode keeps its number and its mode, and shows chan
 	zk set /kept longer && zk delete /emptied/f && sync m &&
 	test_equal 6 "$(stat -c %s m/kept)" &&
 	test_equal "$before" "$(stat -c '%i %a %F' m/kept m/emptied)"
+EOT
+
+test_expect_success 'a private file stays private after a setACL, although its entry was evicted' - <<\EOT
+	fresh_mount posix,cache=64k on_old_kernel &&
+	echo secret >m/private && chmod 600 m/private &&
+	ls -lR m/crowd >/dev/null &&
+	"$builddir/zkcli" -q -server "$server_addr" setAcl /private world:anyone:cdrwa && sync m &&
+	test_equal 600 "$(stat -c %a m/private)"
+EOT
+
+test_expect_success PRUNE 'what no server knows outlasts a walk: an empty file of emptydir, and an mtime' - <<\EOT
+	fresh_mount emptydir,cache=512k &&
+	mkdir m/dated && : >m/dated/empty && sleep 0.01 && : >m/dated/later &&
+	before=$(stat -c '%F %y' m/dated m/dated/empty) &&
+	du -s m/large &&
+	test_equal "$before" "$(stat -c '%F %y' m/dated m/dated/empty)"
+EOT
+
+test_expect_success 'inodes keep their attributes in the kernel while there is enough memory' - <<\EOT
+	fresh_mount cache=128m,timeout=60 &&
+	make_tree /more 5 1000 &&
+	find m/large m/more -size 50c >names &&
+	xargs stat <names >/dev/null &&
+	before=$(reads_of_mount) &&
+	xargs stat <names >/dev/null &&
+	test $(($(reads_of_mount) - before)) -lt 2000
+EOT
+
+test_expect_success 'a directory that is larger than the cache costs a few requests for each file' - <<\EOT
+	make_tree /flat 1 0 &&
+	seq -f "create /flat/d0/f%g v" 12000 | "$builddir/zkcli" -q -server "$server_addr" >/dev/null &&
+	fresh_mount cache=256k &&
+	before=$(packets_received) &&
+	timeout 120 du -s m/flat &&
+	test $(($(packets_received) - before)) -lt $((12000 * 8))
+EOT
+
+test_expect_success PRUNE 'long lists of few directories are within the bound too' - <<\EOT
+	zk run <<-\EOF &&
+	for d in range(40):
+	    multi = zk.transaction()
+	    multi.create(f"/long{d}")
+	    for f in range(200):
+	        multi.create(f"/long{d}/{f:0250}", b"v")
+	    multi.commit()
+	EOF
+	fresh_mount cache=1m &&
+	for d in $(seq 0 39)
+	do
+		ls -f "m/long$d" >/dev/null || return 1
+	done &&
+	wait_for 10 'test "$(status_of m cache_used)" -lt 1200000'
+EOT
+
+test_expect_success 'entries that inodes pin leave some of the cache for values' - <<\EOT
+	fresh_mount watch=nodes,cache=256k,timeout=60 on_old_kernel &&
+	ls -lR m/crowd >/dev/null &&
+	cat m/crowd/d0/f0 &&
+	before=$(packets_received) &&
+	for i in $(seq 100)
+	do
+		read -r _ <m/crowd/d0/f0 || :
+	done &&
+	test $(($(packets_received) - before)) -lt 50
 EOT
 
 for options in rw noinotify watch=nodes
@@ -152,7 +225,7 @@ test_expect_success PRUNE 'pruning spares a working directory, an open file, a l
 		test_equal here "$(zk get /used/cwd/deep/f)" &&
 		test_equal value "$(cat <&8)" &&
 		test_equal "$TEST_WORK/m/used/open/f" "$(readlink /proc/self/fd/8)" &&
-		test_expect_code 1 flock -n other/used/lock/f true
+		test_status 1 flock -n other/used/lock/f true
 	) &&
 	test_equal value "$(cat bound/f)" &&
 	test_equal local "$(cat m/used/inner/point/f)"

@@ -79,6 +79,12 @@ static void step(struct fs *fs, unsigned credit)
 
 /* ---- a pass ---- */
 
+/* About how many entries the cache holds. */
+static size_t capacity_count(const struct fs *fs)
+{
+	return fs->znodes.unpinned_max / sizeof(struct znode);
+}
+
 static bool is_worth_reading(const struct znode *znode)
 {
 	return !znode->refused && znode->stat.data_length <= AHEAD_VALUE_SIZE_MAX;
@@ -119,7 +125,7 @@ static void visit(struct pass *pass, struct bytes path)
 static bool is_full(const struct pass *pass)
 {
 	return pass->left == 0 || pass->size >= AHEAD_WINDOW_SIZE_MAX ||
-	       pass->size >= pass->fs->znodes.cost_max / CACHE_SHARE;
+	       pass->size >= pass->fs->znodes.unpinned_max / CACHE_SHARE;
 }
 
 /* The list may be outdated: it is only a hint. */
@@ -140,14 +146,19 @@ static void visit_children(struct pass *pass, const struct znode *dir, size_t at
 	}
 }
 
-/* Visit what follows path in its directory. */
+/*
+ * Visit what follows path in its directory. Programs such as du sort the names of a large one. If
+ * the cache can't hold it, nearly every window would be evicted before its use.
+ */
 static void visit_siblings(struct pass *pass, struct bytes path)
 {
 	const struct znode *dir = znode_peek(pass->fs, zk_path_parent(path));
 	struct bytes own = zk_path_name(path);
 	struct bytes name;
 
-	for (size_t at = 0; dir && jute_strings_next(&dir->children, &at, &name);) {
+	if (!dir || dir->children.count > (int64_t)(capacity_count(pass->fs) / 2))
+		return;
+	for (size_t at = 0; jute_strings_next(&dir->children, &at, &name);) {
 		if (bytes_equal(name, own)) {
 			visit_children(pass, dir, at);
 			return;
@@ -208,7 +219,7 @@ static void miss(struct fs *fs, struct bytes path)
 {
 	struct ahead *ahead = &fs->ahead;
 	struct znode *earlier = ahead->first;
-	size_t window_max = fs->znodes.cost_max / CACHE_SHARE / sizeof(struct znode) + 1;
+	size_t window_max = capacity_count(fs) / CACHE_SHARE + 1;
 
 	if (!earlier && ahead->credit < CREDIT_OF_NAME)
 		return;

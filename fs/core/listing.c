@@ -84,6 +84,7 @@ static struct cached_listing *listing_of(struct znode_cache *cache, struct znode
 			add(cache, listing, name);
 	}
 	dir->listing = listing;
+	znode_make_newest(cache, dir);
 	dir->unlisted_count = 0;
 	return listing;
 }

@@ -26,6 +26,23 @@ static size_t memory_of(const struct znode *znode)
 	return znode->children_memory ? size + (size_t)znode->children.encoded.size : size;
 }
 
+/* Whether an entry that is in use needs its list, to find deletions after a reconnection. */
+static bool keeps_lists(struct znode_cache *cache)
+{
+	return !cache->one_shot && list_item(cache, struct fs, znodes)->options->inotify;
+}
+
+static void recount_pinned(struct znode_cache *cache, struct znode *znode)
+{
+	cache->pinned_cost -= znode->pinned_cost;
+	znode->pinned_cost = 0;
+	if (znode->use_count == 0)
+		return;
+	znode->pinned_cost = znode->overhead + bytes_size(znode->acl.list.encoded) +
+			     (keeps_lists(cache) ? bytes_size(znode->children.encoded) : 0);
+	cache->pinned_cost += znode->pinned_cost;
+}
+
 /* The last term of the first sum is the header and the rounding of the ACL's block. */
 void znode_recount(struct znode_cache *cache, struct znode *znode)
 {
@@ -40,6 +57,7 @@ void znode_recount(struct znode_cache *cache, struct znode *znode)
 	cache->overhead -= znode->overhead;
 	znode->overhead = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
 	cache->overhead += znode->overhead;
+	recount_pinned(cache, znode);
 }
 
 void znode_store_value(struct znode_cache *cache, struct znode *znode, struct value *value)
@@ -93,6 +111,13 @@ static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 	return znode;
 }
 
+static void leave_lru(struct znode_cache *cache, struct znode *znode)
+{
+	list_remove(&znode->lru);
+	cache->spared_count -= znode->is_spared;
+	znode->is_spared = false;
+}
+
 static void entry_free(struct znode_cache *cache, struct znode *znode)
 {
 	ASSERT(list_is_empty(&znode->waiting) && znode->asked == 0);
@@ -101,8 +126,9 @@ static void entry_free(struct znode_cache *cache, struct znode *znode)
 	znode_acl_drop(cache, znode);
 	listing_drop(cache, znode);
 	map_remove(&cache->by_path, &znode->by_path);
-	list_remove(&znode->lru);
+	leave_lru(cache, znode);
 	cache->overhead -= znode->overhead;
+	cache->pinned_cost -= znode->pinned_cost;
 	announced_free(znode->announced);
 	free(znode->path);
 	free(znode);
@@ -124,32 +150,51 @@ static bool is_remembered(const struct znode *znode)
 	       (!znode->is_gone && (znode->is_kept || znode->attrs.has));
 }
 
-static void make_newest(struct znode_cache *cache, struct znode *znode)
+void znode_make_newest(struct znode_cache *cache, struct znode *znode)
 {
-	list_remove(&znode->lru);
+	leave_lru(cache, znode);
 	list_append(&cache->lru, &znode->lru);
 }
 
 void znode_note_gone(struct znode_cache *cache, struct znode *znode)
 {
 	znode->is_gone = true;
-	list_remove(&znode->lru);
+	leave_lru(cache, znode);
 	list_prepend(&cache->lru, &znode->lru);
 }
 
-static void evict(struct fs *fs, struct znode *znode)
+static void evict(struct znode_cache *cache, struct znode *znode)
 {
-	struct znode_cache *cache = &fs->znodes;
+	bool is_used = znode->use_count > 0;
 
-	if (znode->use_count == 0) {
+	if (!is_used && (znode->is_spared || !znode_is_remembered(znode))) {
 		entry_free(cache, znode);
 		return;
 	}
-	list_remove(&znode->lru);
+	leave_lru(cache, znode);
 	znode_store_value(cache, znode, NULL);
 	listing_drop(cache, znode);
-	if (cache->one_shot || !fs->options->inotify)
+	if (!is_used || !keeps_lists(cache))
 		znode_store_children(cache, znode, NULL);
+	if (is_used)
+		return;
+	znode->is_spared = true;
+	cache->spared_count++;
+	list_append(&cache->spared, &znode->lru);
+}
+
+/* The entry that has to go next, or NULL. */
+static struct znode *next_victim(const struct znode_cache *cache)
+{
+	enum { SPARED_SHARE = 4 };
+	bool is_full = znode_cache_cost(cache) - cache->pinned_cost > cache->unpinned_max;
+	struct list *oldest = list_first(&cache->lru);
+	struct znode *znode;
+
+	if (is_full && cache->spared_count > cache->unpinned_max / SPARED_SHARE / sizeof(*znode))
+		oldest = list_first(&cache->spared);
+	znode = oldest ? list_item(oldest, struct znode, lru) : NULL;
+	return znode && (is_full || znode->is_gone) ? znode : NULL;
 }
 
 bool znode_cache_shrink(struct fs *fs)
@@ -159,18 +204,14 @@ bool znode_cache_shrink(struct fs *fs)
 	bool has_evicted = false;
 
 	for (int i = 0; i < SLICE_COUNT; i++) {
-		struct list *oldest = list_first(&cache->lru);
-		struct znode *znode = oldest ? list_item(oldest, struct znode, lru) : NULL;
-		bool is_full = znode_cache_cost(cache) > cache->cost_max;
+		struct znode *znode = next_victim(cache);
 
-		if (!znode || (!is_full && !znode->is_gone))
-			return false;
-		if (znode_is_busy(znode) && (size_t)i >= cache->by_path.count)
+		if (!znode || (znode_is_busy(znode) && (size_t)i >= cache->by_path.count))
 			return false;
 		if (znode_is_busy(znode)) {
-			make_newest(cache, znode);
+			znode_make_newest(cache, znode);
 		} else {
-			evict(fs, znode);
+			evict(cache, znode);
 			has_evicted = true;
 		}
 	}
@@ -193,16 +234,17 @@ struct znode *znode_entry(struct fs *fs, struct bytes path)
 
 	if (!znode)
 		return entry_new(&fs->znodes, path);
-	make_newest(&fs->znodes, znode);
+	znode_make_newest(&fs->znodes, znode);
 	return znode;
 }
 
 void znode_cache_init(struct znode_cache *cache)
 {
-	*cache = (struct znode_cache){.recent_round = 1, .cost_max = SIZE_MAX};
+	*cache = (struct znode_cache){.recent_round = 1, .unpinned_max = SIZE_MAX};
 	map_init(&cache->by_path);
 	map_init(&cache->by_hash);
 	list_init(&cache->lru);
+	list_init(&cache->spared);
 	list_init(&cache->to_arm);
 }
 
@@ -219,7 +261,7 @@ void znode_cache_release(struct znode_cache *cache)
 		list_remove(&znode->arming);
 		entry_free(cache, znode);
 	}
-	ASSERT(znode_cache_cost(cache) == 0);
+	ASSERT(znode_cache_cost(cache) == 0 && cache->pinned_cost == 0);
 	map_release(&cache->by_path);
 	map_release(&cache->by_hash);
 	journal_release(&cache->journal);
@@ -235,14 +277,17 @@ struct znode *znode_use(struct fs *fs, struct bytes path)
 	struct znode *znode = znode_entry(fs, path);
 
 	znode->use_count++;
+	recount_pinned(&fs->znodes, znode);
 	return znode;
 }
 
 void znode_unuse(struct fs *fs, struct znode *znode)
 {
 	ASSERT(znode->use_count > 0);
+	znode->use_count--;
+	recount_pinned(&fs->znodes, znode);
 	/* An entry with known parts may be of use again. */
-	if (--znode->use_count == 0 && znode->known == 0 && !is_remembered(znode) &&
+	if (znode->use_count == 0 && znode->known == 0 && !is_remembered(znode) &&
 	    !znode_is_busy(znode))
 		entry_free(&fs->znodes, znode);
 	else if (znode->use_count == 0 && !list_is_linked(&znode->lru))

@@ -37,9 +37,11 @@ struct zk_reply;
  *
  * Every answer comes with the znode's ACL, which holds its attributes (znode_acl.c).
  *
- * Memory is bounded by fs/memory.h: beyond cost_max, the least recently used entries are freed. An
- * entry that is in use loses its value instead. It keeps its ACL, which new znodes may inherit, and
- * its list of children if that is needed to find deletions after a reconnection.
+ * Memory is bounded by fs/memory.h: beyond unpinned_max, the least recently used entries are freed.
+ * An entry that is in use loses its value instead. The rest of it is pinned: its ACL, which new
+ * znodes may inherit, and its list of children if that is needed to find deletions after a
+ * reconnection. An entry that tells what no server knows is spared: it loses its value and its
+ * list, and is freed only when such entries take a quarter of the cache.
  */
 
 /* Whoever wants a longer list of children gets EFBIG. */
@@ -116,15 +118,17 @@ struct znode_acl {
  */
 struct znode {
 	struct map_entry by_path;
-	struct list lru;   /* unlinked: it is in use, and has nothing left to drop */
-	uint32_t overhead; /* its part of the cache's */
-	bool is_gone;      /* the znode that it describes was deleted */
-	char *path;        /* owned */
-	unsigned known;    /* ZNODE_* that are known to be true */
+	struct list lru;    /* unlinked: it is in use, and has nothing left to drop */
+	uint32_t overhead;  /* its part of the cache's */
+	bool is_gone;       /* the znode that it describes was deleted */
+	bool is_spared;     /* lru is in cache->spared */
+	size_t pinned_cost; /* its part of the cache's */
+	char *path;         /* owned */
+	unsigned known;     /* ZNODE_* that are known to be true */
 	/* For znode_stale.h: the parts of the last answer that no event has contradicted. */
 	unsigned last_known;
-	bool is_kept;   /* the entry stays although nothing is known */
 	unsigned asked; /* questions in flight */
+	bool is_kept;   /* the entry stays although nothing is known */
 	bool exists;    /* meaningful while ZNODE_STAT is known */
 	bool readable;  /* data and children may be read, as far as is known */
 	bool refused;   /* the last read got NOAUTH; EXISTS sets neither this nor readable */
@@ -159,20 +163,19 @@ struct znode {
 	/* For fs/core/listing.h: */
 	struct cached_listing *listing; /* owned; or NULL */
 	unsigned unlisted_count;        /* lookups that found no listing */
+	bool is_listed_ms_new; /* the Stat that shows the change at listed_ms is still to come */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
-	 * none yet. pzxid, which the Stat has, is no time. is_listed_ms_new: the Stat
-	 * that shows the change is still to come.
+	 * none yet. pzxid, which the Stat has, is no time.
 	 */
 	msec_t listed_ms;
-	bool is_listed_ms_new;
 	zxid_t file_czxid; /* of the empty file that this mount has made here; 0: none */
 	struct list waiting;
-	unsigned use_count;      /* nodes that stand for it */
 	struct list formers;     /* struct node: see fs/events/former.h */
 	unsigned replaced_count; /* of former inodes that a mv has left: part of the inode number */
-	unsigned armed;          /* ZNODE_*_WATCH that the server holds */
+	unsigned use_count;      /* nodes that stand for it */
 	struct list arming;      /* in cache->to_arm, while a watch is to be armed */
+	unsigned armed;          /* ZNODE_*_WATCH that the server holds */
 	/* For change_one_shot.c: what the next answer tells watchers of. */
 	bool changed;                /* an event has told of a newer value */
 	zxid_t changed_after;        /* a value is newer if its mzxid is above this; 0: not asked */
@@ -217,9 +220,12 @@ struct znode_cache {
 	struct map by_path;
 	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;
+	struct list spared;
+	size_t spared_count;
 	size_t size;           /* of values, ACLs and lists */
 	size_t overhead;       /* what the entries take in the heap besides that */
-	size_t cost_max;       /* of the two together */
+	size_t pinned_cost;    /* the part of those two that no eviction can free */
+	size_t unpinned_max;   /* the bound of the other part */
 	unsigned round;        /* counts znode_check_again */
 	unsigned recent_round; /* counts znode_end_recent, from 1 */
 	bool watched;          /* the recursive watch is set: events cover all that is readable */
@@ -248,7 +254,7 @@ static inline size_t znode_cache_cost(const struct znode_cache *cache)
 	return cache->size + cache->overhead;
 }
 
-/* Free some entries of deleted znodes, and some beyond cost_max. True: there are more. */
+/* Free some entries of deleted znodes, and some beyond unpinned_max. True: there are more. */
 bool znode_cache_shrink(struct fs *fs);
 
 /* Whether the entry tells what no server knows. */

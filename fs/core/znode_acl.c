@@ -10,7 +10,7 @@
 #include "fs/core/fs.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
-#include "fs/core/znode.h"
+#include "fs/core/znode_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -33,6 +33,7 @@ void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
 	if (znode->acl.hash)
 		map_remove(&cache->by_hash, &znode->acl.by_hash);
 	znode->acl = (struct znode_acl){.is_asked = znode->acl.is_asked};
+	znode_recount(cache, znode);
 }
 
 static void warn_if_malformed(struct fs *fs, const struct znode *znode, struct bytes text)
@@ -135,6 +136,7 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 	fs->znodes.size += size;
 	znode->acl.memory = memory;
 	znode->acl.list = list;
+	znode_recount(&fs->znodes, znode);
 	znode->acl.refuses_notices = refuses_notices(&list);
 	znode->acl.is_known = true;
 	znode->acl.czxid = stat->czxid;
@@ -145,10 +147,15 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 static void take_response(struct fs *fs, struct znode *znode,
 			  const struct zk_get_acl_response *response)
 {
-	bool is_comparable = znode->attrs_czxid && znode->attrs_czxid == response->stat.czxid &&
-			     !znode->attrs_are_raised;
-	struct attrs before = znode->attrs;
+	struct attrs before;
+	bool is_comparable;
 
+	/* A bare node gives a new entry the attributes of the evicted one when it is restored. */
+	if (!znode->attrs_czxid)
+		(void)node_of_path(fs, bytes_of_text(znode->path));
+	is_comparable = znode->attrs_czxid && znode->attrs_czxid == response->stat.czxid &&
+			!znode->attrs_are_raised;
+	before = znode->attrs;
 	take(fs, znode, &response->acls, &response->stat);
 	if (is_comparable && (attrs_differences(&before, &znode->attrs) & ATTRS_ACCESS) &&
 	    fs->znodes.on_attrs)

@@ -23,6 +23,8 @@ static inline struct bytes znode_path(const struct znode *znode)
 
 /* The entry of path, created if need be. It counts as recently used. */
 struct znode *znode_entry(struct fs *fs, struct bytes path);
+/* It is evicted last. Whatever gives an entry a part that can be evicted has to call this. */
+void znode_make_newest(struct znode_cache *cache, struct znode *znode);
 /* Whether a question is in flight or waits to be sent, or a caller waits. */
 bool znode_is_busy(const struct znode *znode);
 /* Count the entry's overhead again, after its parts have changed. */

@@ -282,6 +282,19 @@ static void remove_number(struct map *map, struct map_model *model, struct numbe
 	free(number);
 }
 
+static void replace_number(struct map *map, struct map_model *model, struct number *old)
+{
+	struct number *number = mem_zalloc(sizeof(*number));
+
+	number->value = old->value;
+	map_replace(map, &old->map_entry, &number->map_entry, &number->value);
+	for (size_t i = 0; i < model->count; i++) {
+		if (model->numbers[i] == old)
+			model->numbers[i] = number;
+	}
+	free(old);
+}
+
 static void a_map_finds_and_iterates_as_an_array_would(void **state)
 {
 	struct map_model model = {0};
@@ -302,7 +315,9 @@ static void a_map_finds_and_iterates_as_an_array_would(void **state)
 			assert_null(entry);
 		if (number && prng_below(&prng, 2) == 0)
 			remove_number(&map, &model, number);
-		else if (!number)
+		else if (number)
+			replace_number(&map, &model, number);
+		else
 			insert_number(&map, &model, value);
 		if (round % 64 == 0)
 			assert_map_is_model(&map, &model);

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "fs/core/fs.h"
+#include "fs/core/inval.h"
 #include "fs/core/node.h"
 #include "src/base/mem.h"
 
@@ -12,6 +13,7 @@
 
 static struct znode the_znode;
 static unsigned use_count;
+static size_t pruned_count;
 static msec_t fresh_ms;
 static const struct node *unborn;
 static const struct node *dirty;
@@ -38,6 +40,17 @@ bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 {
 	return fresh_ms;
+}
+
+bool inval_cached(struct fs *fs, struct node *node)
+{
+	list_remove(&node->cached_link);
+	return true;
+}
+
+void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count)
+{
+	pruned_count += count;
 }
 
 static bool is_unborn(const struct node *node)
@@ -74,6 +87,7 @@ static int set_up(void **state)
 	memset(&fs, 0, sizeof(fs));
 	memset(&the_znode, 0, sizeof(the_znode));
 	use_count = 0;
+	pruned_count = 0;
 	fresh_ms = 0;
 	unborn = NULL;
 	dirty = NULL;
@@ -101,7 +115,7 @@ static struct node *look_up(enum node_kind kind, const char *path, zxid_t czxid)
 	struct node *node = get(kind, path, czxid);
 
 	node->lookup_count++;
-	return node;
+	return node_find(&fs, node->nodeid);
 }
 
 static struct node *at_path(const char *path)
@@ -352,6 +366,61 @@ static void uncommitted_size_is_shown_and_not_cached(void **state)
 	assert_true(node_cache_timeout(&fs, node) == 0);
 }
 
+static void age_all(void)
+{
+	while (node_table_age(&fs, 0))
+		continue;
+}
+
+static void idle_node_is_small_and_shows_the_same_afterwards(void **state)
+{
+	size_t root_size = fs.nodes.size;
+	struct node *node = look_up(NODE_FILE, "/root/a", 5);
+	size_t full_size = fs.nodes.size - root_size;
+	uint64_t nodeid = node->nodeid;
+	struct stat before, after;
+
+	node->stat = (struct zk_stat){.czxid = 5, .mtime = 1700000000000, .data_length = 3};
+	node->attrs = (struct attrs){.has = ATTRS_MODE, .mode = 0600};
+	node_stat(&fs, node, &somebody, &before);
+	age_all();
+	assert_true(fs.nodes.size - root_size < full_size / 2);
+	assert_int_equal(use_count, 1); /* the root's */
+
+	node_stat(&fs, node_find(&fs, nodeid), &somebody, &after);
+	assert_memory_equal(&before, &after, sizeof(before));
+	assert_int_equal(at_path("/root/a")->nodeid, nodeid);
+	assert_int_equal(the_znode.attrs.mode, 0600);
+}
+
+static void only_idle_nodes_are_pruned_and_each_once(void **state)
+{
+	struct node *held = look_up(NODE_FILE, "/root/held", 5);
+
+	look_up(NODE_FILE, "/root/idle", 6);
+	node_hold(held);
+	age_all();
+	look_up(NODE_FILE, "/root/recent", 7);
+	assert_true(node_table_prune(&fs));
+	assert_false(node_table_prune(&fs));
+	assert_int_equal(pruned_count, 1);
+	assert_ptr_equal(at_path("/root/held"), held);
+}
+
+static void forgotten_directory_stays_until_its_last_child_goes(void **state)
+{
+	uint64_t dir_id = look_up(NODE_DIR, "/root/d", 5)->nodeid;
+	uint64_t file_id = look_up(NODE_FILE, "/root/d/f", 6)->nodeid;
+
+	node_forget_id(&fs, dir_id, 1);
+	age_all();
+	assert_true(node_is_live(node_find(&fs, dir_id)));
+	age_all();
+	node_forget_id(&fs, file_id, 1);
+	age_all();
+	assert_int_equal(fs.nodes.by_id.count, 1);
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -372,6 +441,9 @@ int main(void)
 		test(ctime_moves_with_each_change_of_value_or_acl),
 		test(mtime_of_a_directory_moves_when_a_name_comes_or_goes),
 		test(uncommitted_size_is_shown_and_not_cached),
+		test(idle_node_is_small_and_shows_the_same_afterwards),
+		test(only_idle_nodes_are_pruned_and_each_once),
+		test(forgotten_directory_stays_until_its_last_child_goes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

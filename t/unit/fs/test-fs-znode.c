@@ -529,21 +529,49 @@ static void memory_is_bounded_and_the_latest_stays(void **state)
 	struct answer answer;
 	char path[32];
 
-	fs.znodes.cost_max = 64 << 20;
+	fs.znodes.unpinned_max = 64 << 20;
 	for (int i = 0; i < 100; i++) {
 		snprintf(path, sizeof(path), "/big-%d", i);
 		memset(&answer, 0, sizeof(answer));
 		ask(&answer, path, ZNODE_STAT);
 		reply_children(path, "", (int32_t)size);
-		znode_set(&fs, bytes_of_text(path), NULL, &(struct zk_stat){.czxid = 1});
-		znode_created(&fs, bytes_of_text(path), bytes_of(data, size),
-			      &(struct zk_stat){.czxid = 1, .data_length = (int32_t)size});
+		znode_created(
+			&fs, bytes_of_text(path), bytes_of(data, size),
+			&(struct zk_stat){.czxid = 1, .pzxid = 1, .data_length = (int32_t)size});
 		assert_false(znode_cache_shrink(&fs));
-		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.cost_max);
+		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
 	}
 	assert_null(znode_peek(&fs, bytes_of_text("/big-0")));
 	assert_true(znode_peek(&fs, bytes_of_text("/big-99"))->known & ZNODE_DATA);
 	free(data);
+}
+
+static void create_many(const char *prefix, int count, struct bytes data)
+{
+	struct zk_stat stat = stat_of(1, data.size, 0);
+	char path[32];
+
+	for (int i = 0; i < count; i++) {
+		snprintf(path, sizeof(path), "%s%d", prefix, i);
+		znode_created(&fs, bytes_of_text(path), data, &stat);
+		assert_false(znode_cache_shrink(&fs));
+		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
+	}
+}
+
+static void what_no_server_knows_is_spared_within_a_bound(void **state)
+{
+	options.emptydir = true;
+	fs.znodes.unpinned_max = 64 << 10;
+	create_many("/empty", 1, bytes_of("", 0));
+	create_many("/full", 1000, bytes_of_text("value"));
+	assert_null(znode_peek(&fs, bytes_of_text("/full0")));
+	assert_int_equal(znode_peek(&fs, bytes_of_text("/empty0"))->file_czxid, 1);
+
+	create_many("/later", 1000, bytes_of("", 0));
+	assert_null(znode_peek(&fs, bytes_of_text("/empty0")));
+	assert_true(znode_peek(&fs, bytes_of_text("/later999"))->known & ZNODE_DATA);
+	options.emptydir = false;
 }
 
 static void a_loss_of_the_connection_forgets_all(void **state)
@@ -767,6 +795,7 @@ int main(void)
 		test(with_emptydir_only_what_was_made_here_is_an_empty_file),
 		test(what_can_not_be_read_is_shown_all_the_same),
 		test(memory_is_bounded_and_the_latest_stays),
+		test(what_no_server_knows_is_spared_within_a_bound),
 		test(a_loss_of_the_connection_forgets_all),
 		test(a_value_is_not_passed_on_with_a_newer_stat),
 		test(a_proof_renews_what_was_read_after_the_last_unreported_change),
