@@ -123,7 +123,7 @@ test_expect_success 'a private file stays private after a setACL, although its e
 	fresh_mount posix,cache=64k on_old_kernel &&
 	echo secret >m/private && chmod 600 m/private &&
 	ls -lR m/crowd >/dev/null &&
-	"$builddir/zkcli" -q -server "$server_addr" setAcl /private world:anyone:cdrwa && sync m &&
+	echo 'zk.set_acls("/private", zk.get_acls("/")[0])' | zk run && sync m &&
 	test_equal 600 "$(stat -c %a m/private)"
 EOT
 
