@@ -33,7 +33,7 @@ void inval_free(struct inval *inval);
  */
 void inval_inode(struct fs *fs, uint64_t nodeid);
 void inval_all_inodes(struct fs *fs);
-/* The same over the next turns of the loop, each of which calls inval_continue until it is false. */
+/* The same over the next turns of the loop, which call inval_continue until it is false. */
 void inval_all_inodes_soon(struct fs *fs);
 bool inval_continue(struct fs *fs);
 /* The same for one of them. False: the kernel has yet to take a reply with its attributes. */

@@ -4,8 +4,8 @@
 #include "src/base/map.h"
 
 /*
- * A set of the PATH_RING_COUNT paths that were added last. It keeps their keyed 64-bit hashes in one
- * block: thousands of small blocks that stay after a burst would each pin a page of the heap.
+ * A set of the PATH_RING_COUNT paths that were added last. It keeps their keyed 64-bit hashes in
+ * one block: thousands of small blocks that stay after a burst would each pin a page of the heap.
  */
 enum { PATH_RING_COUNT = 16384 };
 
