@@ -12,7 +12,11 @@
 #include "src/base/number.h"
 
 enum {
-	/* Shares of the limit. Nodes may exceed theirs while that much of it is still free. */
+	/*
+	 * Shares of the limit. Nodes may exceed theirs only while much is free: they leave holes in
+	 * the heap, which the small parts of many later entries have to fill.
+	 */
+	PLENTY_SHARE = 2,
 	NODES_SHARE = 16,
 	RECENT_SHARE = 32,
 	PINNED_SHARE = 2,
@@ -54,10 +58,8 @@ static const char *pruning_off_reason(const struct fs *fs)
 
 static bool has_too_many_nodes(const struct fs *fs)
 {
-	int64_t share = fs->options->cache_size / NODES_SHARE;
-
-	return (int64_t)fs->nodes.size > share &&
-	       (int64_t)used_size(fs) > fs->options->cache_size - share;
+	return (int64_t)fs->nodes.size > fs->options->cache_size / NODES_SHARE &&
+	       (int64_t)used_size(fs) > fs->options->cache_size / PLENTY_SHARE;
 }
 
 /* A few directories can pin long lists. Only pruning frees those. */

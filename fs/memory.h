@@ -8,7 +8,7 @@
  * memory to the system. It works in short slices between the turns of the loop, so no handler finds
  * a node or an entry gone in the middle of its work. The slices also drive inval_continue.
  *
- * When the limit is nearly reached, nodes age and are pruned until they take a sixteenth of it. The
+ * Once half of the limit is used, nodes age and are pruned until they take a sixteenth of it. The
  * kernel keeps those that are in use, and before Linux 6.18 all of them. They then displace the
  * cache, except for a small share that read-ahead needs, and may exceed the limit.
  */

@@ -140,7 +140,7 @@ static size_t node_cost(const struct node *node)
 
 struct node *node_alloc(struct fs *fs, struct bytes path)
 {
-	struct node *node = mem_zalloc(sizeof(*node));
+	struct node *node = slabs_zalloc(&fs->nodes.slabs);
 
 	list_init(&node->slot.age);
 	list_init(&node->unborn);
@@ -164,7 +164,7 @@ void node_free(struct fs *fs, struct node *node)
 	value_drop(node->remains);
 	free(node->path);
 	free(node->key);
-	free(node);
+	slabs_free(&fs->nodes.slabs, node);
 }
 
 /* D/.data and the mode directories have the path of their parent D. */
@@ -277,6 +277,7 @@ struct node *node_new_detached(struct fs *fs, enum node_kind kind, struct bytes 
 
 void node_table_init(struct fs *fs)
 {
+	slabs_init(&fs->nodes.slabs, sizeof(struct node));
 	map_init_for_ids(&fs->nodes.by_id);
 	map_init(&fs->nodes.by_key);
 	list_init(&fs->nodes.recent);

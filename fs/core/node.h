@@ -11,6 +11,7 @@
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/base/msec.h"
+#include "src/base/slab.h"
 #include "src/zk/record.h"
 #include "src/zk/zxid.h"
 
@@ -153,7 +154,8 @@ struct node {
 };
 
 struct node_table {
-	struct map by_id; /* this and the next: struct node_slot */
+	struct slabs slabs; /* of the full nodes */
+	struct map by_id;   /* this and the next: struct node_slot */
 	struct map by_key;
 	size_t size;        /* of all nodes in the heap */
 	struct list recent; /* the least recently used first */

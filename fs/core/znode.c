@@ -96,7 +96,7 @@ void znode_store_children(struct znode_cache *cache, struct znode *znode,
 
 static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 {
-	struct znode *znode = mem_zalloc(sizeof(*znode));
+	struct znode *znode = slabs_zalloc(&cache->slabs);
 
 	znode->path = bytes_dup(path);
 	znode->era = cache->eras.now;
@@ -131,7 +131,7 @@ static void entry_free(struct znode_cache *cache, struct znode *znode)
 	cache->pinned_cost -= znode->pinned_cost;
 	announced_free(znode->announced);
 	free(znode->path);
-	free(znode);
+	slabs_free(&cache->slabs, znode);
 }
 
 bool znode_is_busy(const struct znode *znode)
@@ -241,6 +241,7 @@ struct znode *znode_entry(struct fs *fs, struct bytes path)
 void znode_cache_init(struct znode_cache *cache)
 {
 	*cache = (struct znode_cache){.recent_round = 1, .unpinned_max = SIZE_MAX};
+	slabs_init(&cache->slabs, sizeof(struct znode));
 	map_init(&cache->by_path);
 	map_init(&cache->by_hash);
 	list_init(&cache->lru);

@@ -9,6 +9,7 @@
 #include "src/base/bytes.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
+#include "src/base/slab.h"
 #include "src/zk/changed.h"
 #include "src/zk/jute.h"
 #include "src/zk/record.h"
@@ -217,6 +218,7 @@ struct znode_eras {
 };
 
 struct znode_cache {
+	struct slabs slabs;
 	struct map by_path;
 	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;

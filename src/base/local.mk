@@ -29,6 +29,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/prng.c %D%/prng.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/siphash.c %D%/siphash.h \
+	%D%/slab.c %D%/slab.h \
 	%D%/spelling.c %D%/spelling.h \
 	%D%/spool.c %D%/spool.h \
 	%D%/text.c %D%/text.h \

@@ -3,6 +3,7 @@ unit_tests += \
 	%D%/test-base \
 	%D%/test-log-file \
 	%D%/test-properties \
+	%D%/test-slab \
 	%D%/test-spool
 
 %D%/%: LDADD = src/base/libbase.a $(CMOCKA_LIBS)
