@@ -10,6 +10,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
+#include "src/client/client.h"
 
 enum {
 	/*
@@ -35,9 +36,15 @@ struct memory {
 	bool has_warned;
 };
 
+/* A one-shot watch outlives its entry: a watched directory needs the events of all its files. */
+static size_t size_beside_cache(const struct fs *fs)
+{
+	return fs->nodes.size + fs->past->size + zk_client_watch_size(client_session(fs->client));
+}
+
 static size_t used_size(const struct fs *fs)
 {
-	return fs->nodes.size + znode_cache_cost(&fs->znodes) + fs->past->size;
+	return size_beside_cache(fs) + znode_cache_cost(&fs->znodes);
 }
 
 static size_t excess_size(const struct fs *fs)
@@ -88,7 +95,7 @@ static bool shrink(struct fs *fs)
 
 	if ((has_too_many_nodes(fs) || pins_too_much(fs)) && !pruning_off_reason(fs))
 		has_more |= node_table_prune(fs);
-	taken = fs->nodes.size + fs->past->size + fs->znodes.pinned_cost;
+	taken = size_beside_cache(fs) + fs->znodes.pinned_cost;
 	fs->znodes.unpinned_max =
 		(size_t)number_max(limit - (int64_t)taken, limit / CACHE_SHARE_MIN);
 	return znode_cache_shrink(fs) || has_more;
@@ -105,10 +112,10 @@ static void warn_of_excess(struct memory *memory)
 	if (memory->has_warned || (int64_t)excess_size(fs) < tolerated)
 		return;
 	memory->has_warned = true;
-	log_warn("memory", "%zu inodes make the mount exceed its cache size by %zu MiB; %s%s",
-		 fs->nodes.by_id.count, excess_size(fs) >> 20,
-		 reason ? "pruning is off: " : "they are in use, or their events are queued",
-		 reason ? reason : "");
+	log_warn("memory",
+		 "%zu inodes and %zu watches make the mount exceed its cache size by %zu MiB%s%s",
+		 fs->nodes.by_id.count, zk_client_watch_count(client_session(fs->client)),
+		 excess_size(fs) >> 20, reason ? "; pruning is off: " : "", reason ? reason : "");
 }
 
 static void on_wakeup(uv_timer_t *timer)

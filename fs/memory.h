@@ -4,9 +4,10 @@
 #include "fs/core/fs.h"
 
 /*
- * Keeps the nodes, the cache of znodes and the past within the option cache=, and returns freed
- * memory to the system. It works in short slices between the turns of the loop, so no handler finds
- * a node or an entry gone in the middle of its work. The slices also drive inval_continue.
+ * Keeps the nodes, the cache of znodes, the watches and the past within the option cache=, and
+ * returns freed memory to the system. It works in short slices between the turns of the loop, so no
+ * handler finds a node or an entry gone in the middle of its work. The slices also drive
+ * inval_continue.
  *
  * Once half of the limit is used, nodes age and are pruned until they take a sixteenth of it. The
  * kernel keeps those that are in use, and before Linux 6.18 all of them. They then displace the

@@ -90,6 +90,13 @@ test_expect_success PRUNE,OWN_MEMORY 'a walk stays within the bound' - <<\EOT
 	test $(($(heap_kib) - before)) -lt 9000
 EOT
 
+test_expect_success PRUNE 'so does one with watch=nodes, whose watches displace entries' - <<\EOT
+	fresh_mount watch=nodes,cache=8m &&
+	du -s m/large &&
+	wait_for 10 'test "$(status_of m cache_excess)" = 0' &&
+	test "$(status_of m cached_znodes)" -lt 5000
+EOT
+
 test "$TEST_SERVER" = apache ||
 test_expect_success PRUNE 'so does a walk through the past' - <<\EOT
 	fresh_mount cache=1m &&

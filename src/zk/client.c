@@ -464,6 +464,11 @@ size_t zk_client_watch_count(const struct zk_client *client)
 	return client->watches.count;
 }
 
+size_t zk_client_watch_size(const struct zk_client *client)
+{
+	return client->watches.size;
+}
+
 size_t zk_client_frame_size_max(const struct zk_client *client)
 {
 	if (client->server_size_max && !client->is_size_given)

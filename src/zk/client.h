@@ -391,6 +391,8 @@ msec_t zk_client_last_progress(const struct zk_client *client);
 /* Requests without their final reply. */
 size_t zk_client_pending(const struct zk_client *client);
 size_t zk_client_watch_count(const struct zk_client *client);
+/* How much of the heap their paths take. */
+size_t zk_client_watch_size(const struct zk_client *client);
 /* Does the server hold a watch for this session? type: enum zk_watcher_type */
 bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type);
 /* Is the server one that lets its clients only read? */

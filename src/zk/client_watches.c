@@ -19,7 +19,7 @@ void zk_watches_init(struct zk_watches *watches)
 {
 	for (size_t i = 0; i < ZK_WATCHES_TABLES; i++)
 		map_init(&watches->tables[i]);
-	watches->count = 0;
+	watches->count = watches->size = 0;
 }
 
 void zk_watches_release(struct zk_watches *watches)
@@ -31,7 +31,12 @@ void zk_watches_release(struct zk_watches *watches)
 		}
 		map_release(&watches->tables[i]);
 	}
-	watches->count = 0;
+	watches->count = watches->size = 0;
+}
+
+static size_t cost_of(struct bytes path)
+{
+	return mem_cost(sizeof(struct client_watch) + bytes_size(path) + 1) + MAP_BUCKET_COST;
 }
 
 /* A watch that is there already stays as it is. */
@@ -48,6 +53,7 @@ static void add(struct zk_watches *watches, enum zk_watch_table table, struct by
 	watch->path[size] = '\0';
 	map_insert(&watches->tables[table], &watch->entry, bytes_of(watch->path, size));
 	watches->count++;
+	watches->size += cost_of(path);
 }
 
 void zk_watches_remove(struct zk_watches *watches, enum zk_watch_table table, struct bytes path)
@@ -56,6 +62,7 @@ void zk_watches_remove(struct zk_watches *watches, enum zk_watch_table table, st
 
 	if (!entry)
 		return;
+	watches->size -= cost_of(path);
 	map_remove(&watches->tables[table], entry);
 	free(map_item(entry, struct client_watch, entry));
 	watches->count--;

@@ -30,6 +30,7 @@ enum zk_watch_table {
 struct zk_watches {
 	struct map tables[ZK_WATCHES_TABLES];
 	size_t count;
+	size_t size; /* in the heap */
 };
 
 void zk_watches_init(struct zk_watches *watches);
