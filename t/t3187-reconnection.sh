@@ -14,7 +14,8 @@ serve () {
 	prepare_server "$serve_name" maxSessionTimeout=120000 "$@" &&
 	launch "$serve_name" "${zkfsd:-$builddir/zkfsd}" -f "$serve_name/zoo.cfg" &&
 	wait_until_it_serves &&
-	{ lines "create /tree" "create /w" && seq 500 | sed 's,.*,create /tree/& old,'; } | cli &&
+	lines "create /tree" "create /w" "create /far" "create /far/g" | cli &&
+	seq 500 | sed 's,.*,create /tree/& old,' | cli &&
 	way=$serve_name.way && start_proxy "$way"
 }
 
@@ -44,6 +45,11 @@ disconnect () {
 # The comparison is over when the sync returns.
 reconnect () {
 	start_proxy "$way" && wait_for 60 "grep '^state CONNECTED' $1/.zkfs/status" && sync "$1"
+}
+
+# No mount looks /far up, so these events cause no requests.
+raise_unread_events () {
+	lines "set /far/g 1" "set /far/g 2" | cli
 }
 
 has_walked () {
@@ -149,6 +155,19 @@ test_expect_success 'a connection with other rights does not use what the last o
 	reconnect l && ! has_walked l && cat l/tree/1 l/tree/3 &&
 	test_fails_with "Permission denied" cat l/tree/2 &&
 	umount_zkfs l
+'
+
+# Events do not keep a session from a server that lacks their changes.
+test_expect_success 'what was read from a lagging server is not kept' '
+	serve ahead && cli create /far/f old && attach a &&
+	prepare_server behind maxSessionTimeout=120000 && silence "$(cat ahead/pid)" &&
+	cp -a ahead/data behind/ && kill -s CONT "$(cat ahead/pid)" &&
+	cli set /far/f new && raise_unread_events &&
+	stop_server ahead && wait_for 30 "grep \"is lost\" a.log" && disconnect a &&
+	start_zkfsd behind && reconnect a && has_walked a && test_equal old "$(cat a/far/f)" &&
+	disconnect a && start_zkfsd ahead &&
+	reconnect a && cat a/tree/1 a/tree/2 &&
+	test_equal new "$(cat a/far/f)" && umount_zkfs a
 '
 
 test_expect_success 'a server that was set back, and has used the zxids again, is not believed' '

@@ -234,7 +234,7 @@ struct znode_cache {
 	bool one_shot;         /* no recursive watch: one-shot watches cover what was asked about */
 	struct znode_proof proof;
 	struct znode_eras eras;
-	zxid_t witness_zxid; /* of the latest change that a Stat has shown */
+	zxid_t witness_zxid; /* of the latest change that a Stat or an event has shown */
 	struct journal journal;
 	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
 	bool warned_of_exposure;

@@ -384,29 +384,39 @@ void compare_event(struct compare *compare, zxid_t zxid)
 
 static void note_told_zxid(struct compare *compare)
 {
-	compare->told_zxid = number_max(number_max(compare->seen_zxid, compare->event_zxid),
+	compare->told_zxid = number_max(number_max(compare->told_zxid, compare->seen_zxid),
 					zk_client_seen_zxid(session_of(compare)));
 }
 
+/*
+ * Only replies keep a session from a server that lags. So the cache may have read an older state on
+ * this connection than the events and pings of an earlier one have shown.
+ */
 void compare_interrupted(struct compare *compare)
 {
+	struct znode_cache *cache = &compare->fs->znodes;
+	/* More events of the last transaction may have been on their way. */
+	zxid_t reached_zxid =
+		number_max(zk_client_watched_zxid(session_of(compare)), compare->event_zxid - 1);
+
+	cache->witness_zxid = number_max(cache->witness_zxid, compare->event_zxid);
 	if (compare->phase != COMPARE_COMPLETE) {
 		end_round(compare, COMPARE_INTERRUPTED);
+		compare->seen_zxid = number_min(compare->seen_zxid, reached_zxid);
 	} else {
-		/* More events of the last transaction may have been on their way. */
-		compare->seen_zxid = number_max(zk_client_watched_zxid(session_of(compare)),
-						compare->event_zxid - 1);
-		compare->witness_zxid =
-			number_max(compare->event_zxid, compare->fs->znodes.witness_zxid);
+		compare->seen_zxid = reached_zxid;
+		compare->witness_zxid = cache->witness_zxid;
 		compare->seen_ms = zk_client_last_heard(session_of(compare));
 	}
 	note_told_zxid(compare);
+	compare->told_zxid = number_max(compare->told_zxid, compare->event_zxid);
+	compare->event_zxid = 0;
 }
 
 void compare_from(struct compare *compare, zxid_t zxid)
 {
 	compare->seen_zxid = zxid;
-	compare->event_zxid = compare->witness_zxid = 0;
+	compare->told_zxid = compare->event_zxid = compare->witness_zxid = 0;
 }
 
 void compare_begin(struct compare *compare, bool may_ask)

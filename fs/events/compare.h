@@ -27,7 +27,7 @@ struct znode;
  * COMPARE_SLICE_STEPS nodes or names.
  *
  * If the connection is lost again before the end, the next comparison starts
- * from the same zxid.
+ * from the same zxid, or from that of a server that was further behind.
  */
 enum {
 	COMPARE_FLIGHT_MAX = 128,

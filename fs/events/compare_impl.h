@@ -46,7 +46,7 @@ struct compare {
 
 	zxid_t seen_zxid;    /* all changes up to this one have been told */
 	zxid_t told_zxid;    /* no change after this one was told before the comparison began */
-	zxid_t event_zxid;   /* of the last event */
+	zxid_t event_zxid;   /* of the last event on this connection */
 	zxid_t witness_zxid; /* this and the next: see src/zk/changed.h */
 	msec_t seen_ms;
 

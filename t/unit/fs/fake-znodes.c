@@ -37,6 +37,7 @@ static struct fake_znode znodes[ZNODES_MAX];
 static struct list asked;
 static zxid_t zxid_last;
 static zxid_t zxid_seen; /* when the connection was lost */
+static zxid_t zxid_lag;
 static bool in_multi;
 static uint64_t id_last;
 static struct zk_changed_znode changed; /* a null path: the question is unknown */
@@ -139,7 +140,7 @@ struct zk_stat fake_znodes_stat(const char *path)
 void fake_znodes_init(void)
 {
 	list_init(&asked);
-	zxid_last = zxid_seen = 0;
+	zxid_last = zxid_seen = zxid_lag = 0;
 	in_multi = false;
 	changed.path = BYTES_NULL;
 	add("/", 0);
@@ -202,6 +203,11 @@ static void write_answer(struct buf *buf, int32_t opcode, const struct fake_znod
 void fake_znodes_name_as_changed(const char *path, zxid_t czxid)
 {
 	changed = (struct zk_changed_znode){bytes_of_text(path), ZK_CHANGED_ZNODE, czxid};
+}
+
+void fake_znodes_lag(zxid_t txn_count)
+{
+	zxid_lag = txn_count;
 }
 
 static void write_changed(struct buf *buf)
@@ -313,7 +319,7 @@ zxid_t zk_client_seen_zxid(const struct zk_client *client)
 
 zxid_t zk_client_watched_zxid(const struct zk_client *client)
 {
-	return zxid_seen = zxid_last;
+	return zxid_seen = zxid_last - zxid_lag;
 }
 
 bool zk_client_is_watching(const struct zk_client *client, struct bytes path, int32_t type)

@@ -30,5 +30,7 @@ void fake_znodes_answer_oldest(void);
 void fake_znodes_answer_all(void);
 /* From now on the server knows src/zk/changed.h, and names this one path. */
 void fake_znodes_name_as_changed(const char *path, zxid_t czxid);
+/* From now on a connection that is lost had not reached that many of the last txns. */
+void fake_znodes_lag(zxid_t txn_count);
 
 #endif

@@ -307,6 +307,21 @@ static void the_end_of_a_name_that_an_event_has_told_is_raised(void **state)
 	assert_raised("DELETE /d/old, CREATE /d/old, DELETE /d/old");
 }
 
+/* The file may have been read from that server, without the change. */
+static void what_a_lagging_server_lacked_is_compared_again(void **state)
+{
+	fake_znodes_set("/d/f");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/f");
+	assert_raised("MODIFY /d/f");
+	lose_connection();
+	reconnect();
+	fake_znodes_lag(1);
+	lose_connection();
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/f");
+}
+
 /* ---- events in the midst of a comparison ---- */
 
 static void an_event_is_no_difference(void **state)
@@ -733,6 +748,7 @@ int main(void)
 		test(a_file_that_is_not_cached_is_compared_by_its_stat),
 		test(only_what_the_server_names_is_compared),
 		test(the_end_of_a_name_that_an_event_has_told_is_raised),
+		test(what_a_lagging_server_lacked_is_compared_again),
 		test(an_event_is_no_difference),
 		test(what_events_tell_to_be_made_anew_is_no_difference),
 		test(a_missed_end_is_a_difference_whatever_else_was_told),
