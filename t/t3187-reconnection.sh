@@ -157,6 +157,24 @@ test_expect_success 'a connection with other rights does not use what the last o
 	umount_zkfs l
 '
 
+restart_lax () {
+	stop_server lax && sed -i /skipACL/d lax/zoo.cfg && echo "skipACL=$1" >>lax/zoo.cfg &&
+	start_zkfsd lax
+}
+
+# Any access to the mount could renew its cache, so the server shows that it has asked.
+has_asked () {
+	four_letter "$server_port" cons | grep "queued=0,.*sid=$1,.*lop=GETD"
+}
+
+test_expect_success 'a change that one connection could not see is found by the next' '
+	restart_lax yes && attach i && session=$(status_of i session) &&
+	restart_lax no && wait_for 60 "has_asked $session" &&
+	as alice set /tree/2 new && raise_unread_events &&
+	restart_lax yes && sync i && cat i/tree/1 i/tree/4 &&
+	test_equal new "$(cat i/tree/2)" && umount_zkfs i
+'
+
 # Events do not keep a session from a server that lacks their changes.
 test_expect_success 'what was read from a lagging server is not kept' '
 	serve ahead && cli create /far/f old && attach a &&

@@ -397,6 +397,14 @@ void znode_forget_all(struct fs *fs);
 /* The same, and the servers count another history now: no zxid tells that something is the same. */
 void znode_forget_zxids(struct fs *fs);
 
+/* ---- znode_proof.c ---- */
+
+/*
+ * Call this before asking what has changed. A connection with other ids misses changes, so no later
+ * proof may cover what was read before it. False: the request can't be sent.
+ */
+bool znode_proof_compare_ids(struct fs *fs);
+
 /* ---- znode_limit.c ---- */
 
 /* The session has a new connection. Find out whether lists can be limited. */

@@ -122,6 +122,27 @@ void znode_proof_begin(struct fs *fs)
 		ask_unreported(fs);
 }
 
+static void on_ids(const struct zk_reply *reply, void *data)
+{
+	struct znode_proof *proof = data;
+	struct zk_unreported unreported;
+
+	if (reply->outcome == ZK_OUTCOME_REPLIED &&
+	    zk_unreported_read(reply->code, reply->body, &unreported) &&
+	    unreported.ids_hash != proof->ids_hash)
+		proof->ids_hash = 0;
+}
+
+bool znode_proof_compare_ids(struct fs *fs)
+{
+	struct zk_request request;
+	uint64_t id;
+
+	zk_request_unreported(&request);
+	request.connection_bound = true;
+	return client_submit(fs->client, &request, on_ids, &fs->znodes.proof, &id) == 0;
+}
+
 static bool is_aging(const struct fs *fs, msec_t checked_ms, unsigned checked_round)
 {
 	return checked_round != fs->znodes.round ||

@@ -430,7 +430,7 @@ void compare_begin(struct compare *compare, bool may_ask)
 	compare->steps_left = COMPARE_SLICE_STEPS;
 	/* Only a zkfsd limits lists. */
 	if (!may_ask || !cache->watched || !cache->limits_lists || compare->seen_zxid == 0 ||
-	    !ask_what_changed(compare))
+	    !znode_proof_compare_ids(compare->fs) || !ask_what_changed(compare))
 		begin_walk(compare);
 	advance(compare);
 }

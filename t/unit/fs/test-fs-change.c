@@ -280,6 +280,7 @@ static void only_what_the_server_names_is_compared(void **state)
 	fake_znodes_delete("/d/old");
 	fake_znodes_name_as_changed("/d/old", czxid);
 	reconnect_and_ask();
+	fake_znodes_answer_oldest(); /* the ids */
 	fake_znodes_answer_oldest();
 	assert_int_equal(fake_znodes_asked(), 1);
 	lose_connection();
