@@ -149,6 +149,15 @@ test_expect_success 'the option stale still has the files after a reconnection' 
 	reconnect s && umount_zkfs s
 '
 
+test_expect_success ROOT 'what the option stale has recalled is not kept' '
+	serve third && attach t stale &&
+	mount -i -n -o remount "$PWD/t" && wait_for 10 "test \$(status_of t inodes) -lt 10" &&
+	cli create /tree/2/child && sync t &&
+	disconnect t && wait_for 60 "grep stale_since t/.zkfs/status" && test -f t/tree/2 &&
+	reconnect t && cat t/tree/1 t/tree/3 &&
+	test -d t/tree/2 && umount_zkfs t
+'
+
 test_expect_success 'a connection with other rights does not use what the last one has read' '
 	serve lax skipACL=yes && as alice setAcl /tree/2 auth::cdrwa && attach l &&
 	disconnect l && stop_server lax && sed -i /skipACL/d lax/zoo.cfg && start_zkfsd lax &&

@@ -123,6 +123,7 @@ struct znode {
 	uint32_t overhead;  /* its part of the cache's */
 	bool is_gone;       /* the znode that it describes was deleted */
 	bool is_spared;     /* lru is in cache->spared */
+	bool is_recalled;   /* known was taken from last_known, whose Stat may be outdated */
 	size_t pinned_cost; /* its part of the cache's */
 	char *path;         /* owned */
 	unsigned known;     /* ZNODE_* that are known to be true */

@@ -27,7 +27,8 @@ bool znode_is_current(const struct fs *fs, const struct znode *znode)
 {
 	const struct znode_eras *eras = &fs->znodes.eras;
 
-	return znode->era == eras->now || (fs->session_live && is_resumed(eras, znode));
+	return znode->era == eras->now ||
+	       (fs->session_live && !znode->is_recalled && is_resumed(eras, znode));
 }
 
 unsigned znode_last_known(const struct fs *fs, const struct znode *znode)
@@ -55,6 +56,7 @@ void znode_catch_up(const struct fs *fs, struct znode *znode)
 
 	if (!znode_is_current(fs, znode)) {
 		znode->known = 0;
+		znode->is_recalled = false;
 		znode->is_kept = fs->options->stale_ms > 0 && znode->last_known != 0;
 		listing_drop(cache, znode);
 		if (znode->era < cache->eras.history_era)

@@ -23,5 +23,6 @@ bool znode_stale_recall(const struct fs *fs, struct znode *znode, unsigned want)
 	    root_is_link(fs, znode))
 		return false;
 	znode->known = parts;
+	znode->is_recalled = true;
 	return true;
 }
