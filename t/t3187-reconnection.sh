@@ -1,11 +1,17 @@
 #!/bin/sh
 test_description='a reconnection or a setACL costs a mount only what has changed'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
 . "$srcdir/t/lib/releases.sh"
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 
 use_release 1.2.0
+
+make_tree () {
+	lines "create /tree" "create /w" "create /far" "create /far/g" | cli &&
+	seq 500 | sed 's,.*,create /tree/& old,' | cli
+}
 
 # serve NAME [LINE...]: a server with 500 files in /tree, and the proxy NAME.way to it.
 serve () {
@@ -14,9 +20,7 @@ serve () {
 	prepare_server "$serve_name" maxSessionTimeout=120000 "$@" &&
 	launch "$serve_name" "${zkfsd:-$builddir/zkfsd}" -f "$serve_name/zoo.cfg" &&
 	wait_until_it_serves &&
-	lines "create /tree" "create /w" "create /far" "create /far/g" | cli &&
-	seq 500 | sed 's,.*,create /tree/& old,' | cli &&
-	way=$serve_name.way && start_proxy "$way"
+	make_tree && way=$serve_name.way && start_proxy "$way"
 }
 
 # attach NAME [OPT]: mounts that server, and reads all files.
@@ -56,6 +60,7 @@ has_walked () {
 	grep "comparing all files" "$1.log"
 }
 
+# raises_missed_events NAME [BEFORE AFTER]: those commands run around the changes that it misses.
 # Only the files with "held" in their names are looked up.
 raises_missed_events () {
 	for name in set gone again
@@ -65,7 +70,7 @@ raises_missed_events () {
 	lines "create /w/to-dir old" "create /w/dir" "create /w/dir/f old" | cli && sync "$1" &&
 	ls "$1/w" && cat "$1"/w/held-* "$1/w/to-dir" "$1/w/dir/f" &&
 	watch events -e create,delete,close_write "$1/w" &&
-	disconnect "$1" &&
+	disconnect "$1" && ${2:-:} &&
 	for name in "" held-
 	do
 		lines "set /w/${name}set new" "delete /w/${name}gone" \
@@ -73,7 +78,7 @@ raises_missed_events () {
 	done | cli &&
 	lines "create /w/new new" "create /w/brief" "delete /w/brief" "create /w/to-dir/f new" \
 		"deleteall /w/dir" | cli &&
-	reconnect "$1" &&
+	${3:-:} && reconnect "$1" &&
 	test_equal newnewnewnewnewnew "$(cd "$1/w" && cat ./*set ./*again new to-dir/f)" &&
 	after_a_marker events "$1/w" &&
 	grep -v "CLOSE.*\(again\|new\|to-dir\)$" events.before |
@@ -213,6 +218,31 @@ test_expect_success 'without a history, the mount compares everything' '
 	serve forgetful history.retain=0 && attach f &&
 	raises_missed_events f && has_walked f &&
 	test "$(requests f)" -gt 500 && umount_zkfs f
+'
+
+sync_follower () {
+	(server_addr=$(address_of "$follower") && cli sync /)
+}
+
+# The follower's history has a change after the mount's last one, and then the gap.
+stop_follower () {
+	cli set /far/g before && sync_follower && stop_member "$follower"
+}
+
+catch_up_by_snapshot () {
+	seq 100 | sed 's,^,set /far/g ,' | cli && wait_for 60 "tree_is_written $(leader)" &&
+	start_member zkfsd "$follower"
+}
+
+test_expect_success 'so it does at a member whose history has a gap' '
+	make_ensemble 3 commitLogCount=10 maxSessionTimeout=120000 && start_member zkfsd 1 2 3 &&
+	server_addr=$(address_of "$(leader)") && follower=$(a_follower) &&
+	server_port=$(cat "$follower/port") && make_tree && way=gap.way && start_proxy "$way" &&
+	sync_follower && attach g &&
+	raises_missed_events g stop_follower catch_up_by_snapshot &&
+	has_walked g | grep "has a gap" &&
+	disconnect g && reconnect g && test_equal 1 "$(has_walked g | wc -l)" &&
+	umount_zkfs g && stop_ensemble
 '
 
 test_expect_success RELEASED 'so it does with release 1.2.0' '
