@@ -6,6 +6,8 @@ test_skip_file_without FUSE
 # A check of the invariants walks everything.
 unset ZKFS_CHECK
 count=${FILE_COUNT:-60000}
+# Plain make does not build this library, and without it the meter stays at 0.
+meter_library=$builddir/t/lib/turn-meter.so
 
 # in_batches FUNCTION FIRST END: create or delete for those files of /big.
 in_batches () {
@@ -21,11 +23,12 @@ in_batches () {
 }
 
 test_expect_success 'a mount holds all files of one directory' '
+	{ test -e "$meter_library" || make -C "$builddir" t/lib/turn-meter.so; } &&
 	start_zkfsd server maxSessionTimeout=600000 history.retain=0 && start_proxy way &&
 	"$builddir/zkcli" -q -server "$server_addr" create /big && in_batches create 0 "$count" &&
 	head -c 8 /dev/zero >meter &&
 	(
-		export TURN_METER="$PWD/meter" LD_PRELOAD="$builddir/t/lib/turn-meter.so" &&
+		export TURN_METER="$PWD/meter" LD_PRELOAD="$meter_library" &&
 		mount_in_background m timeout=600 "$(cat way/addr)"
 	) &&
 	du -s m/big && sync m
