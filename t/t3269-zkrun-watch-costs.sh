@@ -189,14 +189,36 @@ test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
 EOT
 
+# journal DIRECTORY [SUFFIX]
+journal () {
+	getfattr --only-values -n "user.zk.journal${2+.$2}" "$1"
+}
+
 journal_loses_a_change () {
-	position=$(getfattr --only-values -n user.zk.journal m/t) && zk set /t/7/7 early && sync m &&
-	test_equal 7 "$(getfattr --only-values -n "user.zk.journal.$position" m/t)" && flood &&
-	test_fails_with 'too large' getfattr -n "user.zk.journal.$position" m/t
+	ticket=$(journal m/t) && zk set /t/7/7 early && sync m &&
+	test_equal 7 "$(journal m/t "$ticket")" && flood &&
+	test_fails_with 'too large' journal m/t "$ticket"
 }
 
 test_expect_success 'a change is found after the journal has dropped it' - <<\EOT
 	watch_tree posix && runs_after paused journal_loses_a_change
+EOT
+
+# The kernel checks the caller against the mode that the directory has now.
+test_expect_success 'the journal reveals no names from a time when the directory was private' - <<\EOT
+	mount_for_now m posix && mkdir m/public && early=$(journal m/public) &&
+	mkdir -m 700 m/public/moved m/public/opened &&
+	echo x | tee m/public/moved/secret m/public/opened/secret &&
+	mv m/public/moved m/private && mkdir m/public/moved &&
+	rm m/public/opened/secret && chmod 755 m/public/opened &&
+	for dir in m/public/moved m/public/opened
+	do
+		test_fails_with 'too large' journal $dir "$early" && ticket=$(journal $dir) &&
+		test_fails_with 'too large' journal $dir "${early%.*}.${ticket#*.}" && mkdir $dir/new &&
+		test_equal new "$(journal $dir "$ticket.${early%.*}")" || return 1
+	done &&
+	ticket=$(journal m/public/moved) && rm -r m/public/moved && mkdir m/public/moved &&
+	test_fails_with 'too large' journal m/public/moved "$ticket"
 EOT
 
 # cut_off COMMAND...: neither m nor "a" sees anything of it before the next connection.

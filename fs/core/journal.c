@@ -1,7 +1,10 @@
 #include "fs/core/journal.h"
 
 #include <string.h>
+#include <sys/random.h>
 
+#include "src/base/assert.h"
+#include "src/base/siphash.h"
 #include "src/zk/path.h"
 
 static const char *text_at(const struct journal *journal, size_t offset)
@@ -49,9 +52,19 @@ uint64_t journal_take_position(struct journal *journal)
 {
 	if (journal->begin == 0) {
 		buf_init(&journal->paths, JOURNAL_SIZE_MAX);
+		ASSERT(getrandom(journal->key, sizeof(journal->key), 0) == sizeof(journal->key));
 		journal->begin = 1;
 	}
 	return journal->begin + journal->paths.size;
+}
+
+uint64_t journal_proof(const struct journal *journal, uint64_t position, struct bytes dir,
+		       zxid_t czxid)
+{
+	const uint64_t fields[] = {position, (uint64_t)czxid,
+				   siphash(journal->key, dir.data, bytes_size(dir))};
+
+	return siphash(journal->key, fields, sizeof(fields));
 }
 
 static bool has_position(const struct journal *journal, uint64_t position)

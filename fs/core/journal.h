@@ -6,6 +6,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/zk/zxid.h"
 
 /*
  * The journal has the paths of the znodes that may have changed lately. With it, a program that
@@ -29,6 +30,7 @@ enum { JOURNAL_SIZE_MAX = 1 << 20 };
 struct journal {
 	struct buf paths; /* each ends with a NUL */
 	uint64_t begin;   /* the position of the first; 0: no position was taken */
+	uint64_t key[2];  /* of the proofs; drawn with the first position */
 };
 
 void journal_release(struct journal *journal);
@@ -38,6 +40,13 @@ void journal_add(struct journal *journal, struct bytes path);
 void journal_clear(struct journal *journal);
 
 uint64_t journal_take_position(struct journal *journal);
+
+/*
+ * A number that nobody can guess. It is given out with a position, and later shows that its holder
+ * was allowed to read that very directory at the time.
+ */
+uint64_t journal_proof(const struct journal *journal, uint64_t position, struct bytes dir,
+		       zxid_t czxid);
 
 /*
  * Call visit with the path of each child of dir that was added since a position, or that has such a

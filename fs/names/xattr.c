@@ -112,28 +112,51 @@ static bool print_field(struct buf *buf, const char *name, const struct zk_stat 
 	return false;
 }
 
-/* Parse "journal.POSITION". */
-static bool parse_position(const char *name, uint64_t *ret_position)
+struct journal_query {
+	uint64_t position, proof; /* the ticket */
+	uint64_t since;           /* 0 if it is left out */
+};
+
+/* Parse ".NUMBER", and advance *at past it. */
+static bool take_number(const char **at, uint64_t *ret_number)
 {
-	static const char start[] = "journal.";
 	char *end;
 
-	if (strncmp(name, start, strlen(start)) != 0 || !isdigit((uint8_t)name[strlen(start)]))
+	if (**at != '.' || !isdigit((uint8_t)(*at)[1]))
 		return false;
-	*ret_position = strtoull(name + strlen(start), &end, 10);
-	return *end == '\0';
+	*ret_number = strtoull(*at + 1, &end, 10);
+	*at = end;
+	return true;
+}
+
+/* Parse "journal.POSITION.PROOF[.SINCE]". */
+static bool parse_query(const char *name, struct journal_query *ret_query)
+{
+	static const char start[] = "journal";
+	struct journal_query query = {0};
+
+	if (strncmp(name, start, strlen(start)) != 0)
+		return false;
+	name += strlen(start);
+	if (!take_number(&name, &query.position) || !take_number(&name, &query.proof))
+		return false;
+	(void)take_number(&name, &query.since); /* it is optional */
+	if (*name != '\0')
+		return false;
+	*ret_query = query;
+	return true;
 }
 
 static bool is_name(const char *name)
 {
 	static const struct zk_stat none;
-	uint64_t position;
+	struct journal_query query;
 	struct buf buf;
 	bool is;
 
 	if (strcmp(name, "path") == 0 || strcmp(name, "acl") == 0 || strcmp(name, "holders") == 0 ||
 	    strcmp(name, "connection") == 0 || strcmp(name, "mount_namespace") == 0 ||
-	    strcmp(name, "journal") == 0 || parse_position(name, &position))
+	    strcmp(name, "journal") == 0 || parse_query(name, &query))
 		return true;
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
 	is = print_field(&buf, name, &none);
@@ -287,12 +310,15 @@ static void get_mount_namespace(struct op *op)
 	buf_release(&buf);
 }
 
-static void get_position(struct op *op)
+static void get_ticket(struct op *op)
 {
+	struct journal *journal = &op->request->fs->znodes.journal;
+	uint64_t position = journal_take_position(journal);
 	struct buf buf;
 
 	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	buf_printf(&buf, "%" PRIu64, journal_take_position(&op->request->fs->znodes.journal));
+	buf_printf(&buf, "%" PRIu64 ".%" PRIu64, position,
+		   journal_proof(journal, position, op_path(op), op->node->czxid));
 	op_value(op, &buf);
 	buf_release(&buf);
 }
@@ -313,16 +339,22 @@ static void add_changed_name(void *data, struct bytes path)
 	buf_printf(&names->lines, "%s\n", shown);
 }
 
-/* Whoever may read a directory's attributes may list it, so deeper names are left out. */
-static void get_changed_names(struct op *op, uint64_t position)
+/*
+ * Whoever may read a directory's attributes may list it, so deeper names are left out. So are those
+ * from before the ticket, when the path may have led to a private directory.
+ */
+static void get_changed_names(struct op *op, const struct journal_query *query)
 {
+	const struct journal *journal = &op->request->fs->znodes.journal;
+	uint64_t proof = journal_proof(journal, query->position, op_path(op), op->node->czxid);
+	uint64_t since = query->since > query->position ? query->since : query->position;
 	struct changed_names names = {.fs = op->request->fs};
 
 	buf_init(&names.lines, XATTR_VALUE_SIZE_MAX);
 	if (op->node->kind != NODE_DIR)
 		op_fail(op, ENODATA);
-	else if (!journal_visit(&names.fs->znodes.journal, position, op_path(op), add_changed_name,
-				&names) ||
+	else if (query->proof != proof ||
+		 !journal_visit(journal, since, op_path(op), add_changed_name, &names) ||
 		 names.lines.error)
 		op_fail(op, EOVERFLOW);
 	else
@@ -341,7 +373,7 @@ static void on_holders(void *data, int error, const struct buf *lines)
 static void get_value(struct op *op)
 {
 	struct zk_request zk_request;
-	uint64_t position;
+	struct journal_query query;
 
 	if (strcmp(op->name, "path") == 0) {
 		get_path(op);
@@ -350,9 +382,9 @@ static void get_value(struct op *op)
 	} else if (strcmp(op->name, "mount_namespace") == 0) {
 		get_mount_namespace(op);
 	} else if (strcmp(op->name, "journal") == 0) {
-		get_position(op);
-	} else if (parse_position(op->name, &position)) {
-		get_changed_names(op, position);
+		get_ticket(op);
+	} else if (parse_query(op->name, &query)) {
+		get_changed_names(op, &query);
 	} else if (strcmp(op->name, "holders") == 0) {
 		lock_holders(op->request, op_path(op), on_holders, op);
 	} else if (strcmp(op->name, "acl") == 0) {

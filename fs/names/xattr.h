@@ -10,9 +10,10 @@
  * without children becomes a directory. The names that the kernel and tools ask
  * for by themselves are answered without asking the server.
  *
- * user.zk.journal is the current position of fs/core/journal.h. user.zk.journal.POSITION of a
- * directory has a line for each entry at or below which something may have changed since then, or
- * fails with EOVERFLOW. zkrun relies on both, also that of another release.
+ * user.zk.journal is a ticket: the current position of fs/core/journal.h, a dot, and its proof.
+ * user.zk.journal.TICKET[.POSITION] of the same directory has a line for each entry at or below
+ * which something may have changed since the later of the two positions, or fails with EOVERFLOW.
+ * zkrun relies on both, also that of another release.
  */
 void xattr_get(struct request *request, struct node *node, const char *name, size_t size);
 void xattr_set(struct request *request, struct node *node, const char *name, const void *value,

@@ -88,6 +88,7 @@ int directory_list(struct directory *directory, int fd)
 	int error;
 
 	*directory = (struct directory){.identity = old.identity, .has_due = true};
+	memcpy(directory->ticket, old.ticket, sizeof(old.ticket));
 	error = stream ? read_entries(directory, &old, stream) : -errno;
 	if (stream)
 		closedir(stream);

@@ -13,6 +13,8 @@ struct entry {
 	bool is_due;                 /* it must be examined */
 };
 
+enum { DIRECTORY_TICKET_SIZE = 48 };
+
 struct directory {
 	uint64_t identity;     /* the entries are valid only while this stays the same */
 	uint64_t listed_hash;  /* that of the directory alone, at its listing; 0: list it again */
@@ -21,6 +23,8 @@ struct directory {
 	bool has_due;      /* an entry is due */
 	uint64_t sum;      /* of the entries' hashes */
 	size_t file_count; /* at any depth */
+	/* user.zk.journal, from before the first listing; or empty */
+	char ticket[DIRECTORY_TICKET_SIZE];
 };
 
 /* Free a directory with all below it, and set the pointer to NULL. It may be NULL already. */

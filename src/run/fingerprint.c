@@ -44,10 +44,10 @@ static uint64_t hash(uint64_t seed, const void *data, size_t size)
 	return siphash((const uint64_t[]){seed, 0}, data, size);
 }
 
-/* Returns 0 if the attribute can't be read. */
+/* The number with which an attribute begins; 0 if it can't be read. */
 static uint64_t read_number(int fd, const char *name)
 {
-	char text[24] = "";
+	char text[DIRECTORY_TICKET_SIZE] = "";
 
 	return getxattr(proc_path_of(fd).text, name, text, sizeof(text) - 1) < 0
 		       ? 0
@@ -60,10 +60,11 @@ static uint64_t read_number(int fd, const char *name)
 static bool mark_changed(const struct scan *scan, struct directory *directory, int fd)
 {
 	char *names = mem_alloc(XATTR_SIZE_MAX);
-	char attribute[64];
+	char attribute[XATTR_NAME_MAX + 1];
 	ssize_t size;
 
-	(void)snprintf(attribute, sizeof(attribute), "user.zk.journal.%" PRIu64, scan->position);
+	(void)snprintf(attribute, sizeof(attribute), "user.zk.journal.%s.%" PRIu64,
+		       directory->ticket, scan->position);
 	size = getxattr(proc_path_of(fd).text, attribute, names, XATTR_SIZE_MAX);
 	for (char *name = names, *end;
 	     size > 0 && (end = memchr(name, '\n', (size_t)(names + size - name)));
@@ -137,6 +138,9 @@ static int examine_directory(struct scan *scan, struct entry *entry, int fd,
 		directory_drop(&entry->directory);
 		directory = entry->directory = mem_zalloc(sizeof(*directory));
 		directory->identity = identity;
+		/* Without a ticket, mark_changed fails. */
+		(void)getxattr(proc_path_of(fd).text, "user.zk.journal", directory->ticket,
+			       sizeof(directory->ticket) - 1);
 	}
 	if (directory->listed_hash != entry->hash)
 		error = directory_list(directory, fd);
