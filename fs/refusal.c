@@ -20,6 +20,7 @@ struct refusal {
 	uv_timer_t timer;
 	msec_t pause_ms;
 	size_t server_at;
+	bool was_closed;          /* the last query of that server, without an answer */
 	struct word_query *query; /* or NULL */
 	struct buf answer;
 	char *text; /* or NULL */
@@ -43,10 +44,11 @@ static void note_refusal(struct refusal *refusal)
 {
 	const struct zk_server *server = asked_server(refusal);
 
-	refusal->text = mem_printf("%s closes each connection to port %u at once: it may have "
-				   "reached maxClientCnxns for this address, or maxCnxns%s",
-				   server->host, server->port,
-				   refusal->fs->word_tls ? "" : ", or that port may need TLS");
+	refusal->text =
+		mem_printf("%s closes each connection to port %u at once: it may have "
+			   "reached maxClientCnxns for this address or maxCnxns, or be a "
+			   "proxy without a server, or that port may %s TLS",
+			   server->host, server->port, refusal->fs->word_tls ? "not use" : "need");
 	if (refusal->fs->fuse)
 		log_warn("session", "%s", refusal->text);
 }
@@ -54,10 +56,18 @@ static void note_refusal(struct refusal *refusal)
 static void on_answer(int error, const struct error *why, void *data)
 {
 	struct refusal *refusal = data;
+	bool is_closed = refusal->answer.size == 0 &&
+			 (error == 0 || error == -ECONNRESET || error == -EPIPE);
 
 	refusal->query = NULL;
-	if (refusal->answer.size == 0 && (error == 0 || error == -ECONNRESET || error == -EPIPE)) {
+	if (is_closed && refusal->was_closed) {
 		note_refusal(refusal);
+		return;
+	}
+	refusal->was_closed = is_closed;
+	/* A server that ends closes its connections too, but only once. */
+	if (is_closed) {
+		ask_in(refusal, refusal->pause_ms);
 		return;
 	}
 	refusal->server_at = (refusal->server_at + 1) % client_servers(refusal->fs->client)->count;
@@ -83,6 +93,7 @@ static void stop(struct refusal *refusal)
 	uv_timer_stop(&refusal->timer);
 	word_cancel(refusal->query);
 	refusal->query = NULL;
+	refusal->was_closed = false;
 	free(refusal->text);
 	refusal->text = NULL;
 }

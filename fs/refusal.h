@@ -6,7 +6,7 @@
 /*
  * A server at maxClientCnxns closes a new connection without a word, and so does one without a
  * quorum. Only the latter answers srvr. While the mount has no connection, it therefore sends srvr
- * to its servers in turn, less and less often, until one closes that connection too.
+ * to its servers in turn, less and less often, until one closes two such connections in a row.
  */
 struct refusal;
 

@@ -6,7 +6,7 @@ test_skip_file_without FUSE
 
 # fill: other clients take all connections of this address, for this body.
 fill () {
-	mkdir -p crowd &&
+	rm -rf crowd && mkdir crowd &&
 	launch crowd env PYTHONPATH="$srcdir/t/lib" "$PYTHON" -c '
 import socket, sys, time, raw
 kept = []
@@ -43,6 +43,34 @@ EOT
 test_expect_success 'a server without a quorum, which closes sessions too, is not blamed' - <<\EOT
 	write_ensemble 1 2 3 && launch_zkfsd 1 && wait_for 20 'answers 1 ruok imok' && mkdir alone &&
 	refused any 'is it running' "$builddir/zkfs" -f -o timeout=2 "127.0.0.1:$(cat 1/port)" alone
+EOT
+
+test_expect_success 'a proxy without a server is named as a possible cause' - <<\EOT
+	mkdir orphan unserved && free_port && down=$ret_port && free_port &&
+	launch orphan "$PYTHON" "$srcdir/t/lib/proxy.py" $ret_port $down &&
+	test_when_finished "kill $!" &&
+	wait_for 20 "grep ':$(printf %04X $ret_port) 00000000:0000 0A' /proc/net/tcp" &&
+	refused any 'or be a proxy without a server' \
+		"$builddir/zkfs" -f -o timeout=3 127.0.0.1:$ret_port unserved
+EOT
+
+test_expect_success 'a port without TLS is named as a possible cause' - <<\EOT
+	wait_until_it_serves && mkdir plain &&
+	refused any 'that port may not use TLS' "$builddir/zkfs" -f -o timeout=3,tls "$server_addr" plain
+EOT
+
+# The kernel resets the connections of a process that ends.
+test_expect_success 'a hung server that is killed is not blamed' - <<\EOT
+	mkdir hung late && free_port &&
+	launch hung "$PYTHON" -c '
+import socket, sys
+listener = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+kept = [listener.accept()[0]]
+while kept[-1].recv(4, socket.MSG_PEEK) != b"srvr":
+    kept.append(listener.accept()[0])
+print("asked")' $ret_port &&
+	refused any 'is it running' "$builddir/zkfs" -f -o timeout=4 127.0.0.1:$ret_port late &&
+	test_grep asked hung/log
 EOT
 
 test_done
