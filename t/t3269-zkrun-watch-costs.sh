@@ -189,6 +189,12 @@ test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
 EOT
 
+test_expect_success 'a change is found below a bind mount of another directory' - <<\EOT
+	mkdir -p other/shared other/t/3/bound && echo 1 >other/shared/f && watch_tree posix &&
+	runs_after eval 'mount --bind m/shared m/t/3/bound && chmod 700 other/t/3' &&
+	test_when_finished 'umount -l m/t/3/bound' && runs_after zk set /shared/f 2
+EOT
+
 # journal DIRECTORY [SUFFIX]
 journal () {
 	getfattr --only-values -n "user.zk.journal${2+.$2}" "$1"

@@ -85,6 +85,19 @@ static uint64_t identity_of(int fd, const struct stat *stat)
 	return hash(0, fields, sizeof(fields));
 }
 
+/* The journal has the changes of a bind mount under their own path. This sends no request. */
+static bool is_mount_point(int fd)
+{
+#ifdef STATX_ATTR_MOUNT_ROOT
+	struct statx status;
+
+	return statx(fd, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &status) == 0 &&
+	       (status.stx_attributes & STATX_ATTR_MOUNT_ROOT);
+#else
+	return false;
+#endif
+}
+
 static int examine_entry(struct scan *scan, struct directory *directory, int dir_fd,
 			 struct entry *entry, uint64_t place)
 {
@@ -94,6 +107,7 @@ static int examine_entry(struct scan *scan, struct directory *directory, int dir
 	entry->hash = 0;
 	if (fd >= 0) {
 		error = examine(scan, entry, fd, hash(place, entry->name, strlen(entry->name)));
+		entry->is_due |= is_mount_point(fd);
 		close(fd);
 	}
 	if (error != -ENOENT && error != -ESTALE && error != -EACCES)
