@@ -125,7 +125,7 @@ struct ensemble_capacity {
 	int64_t size_max;      /* All growth is refused here; 0 means that no limit is known. */
 };
 
-/* The connections of one client address. Its tag is too short to reveal it. */
+/* The connections of one client address. The tag is a short hash of that address. */
 struct ensemble_crowd {
 	uint16_t tag;
 	int32_t count;
