@@ -59,6 +59,7 @@ static void check_cache(const struct fs *fs)
 {
 	const struct znode_cache *cache = &fs->znodes;
 	size_t pinned_cost = 0;
+	size_t spared_cost = 0;
 	size_t overhead = 0;
 	size_t size = 0;
 
@@ -71,11 +72,12 @@ static void check_cache(const struct fs *fs)
 			listing_size(znode);
 		overhead += znode->overhead;
 		pinned_cost += znode->pinned_cost;
+		spared_cost += znode->is_spared ? znode->overhead : 0;
 	}
 	ASSERT(size == cache->size);
 	ASSERT(overhead == cache->overhead);
 	ASSERT(pinned_cost == cache->pinned_cost && pinned_cost <= size + overhead);
-	ASSERT(length_of(&cache->spared) == cache->spared_count);
+	ASSERT(spared_cost == cache->spared_cost);
 	ASSERT(cache->arming_count <= ZNODE_ARMING_MAX);
 	ASSERT(!(cache->watched && cache->one_shot));
 }

@@ -23,6 +23,7 @@ enum {
 	PINNED_SHARE = 2,
 	CACHE_SHARE_MIN = 16,
 	RECENT_COUNT_MIN = 16,
+	SHRINK_SIZE_MIN = 64 << 10,
 	WARNING_SHARE = 4,
 	WARNING_SIZE_MIN = 4 << 20,
 };
@@ -161,6 +162,8 @@ struct memory *memory_new(struct fs *fs)
 #endif
 	memory->fs = fs;
 	heap_trim_init(&memory->trim, 0);
+	/* The last few nodes of a deleted tree are scattered, and each keeps a whole slab. */
+	memory->trim.shrink_size_min = SHRINK_SIZE_MIN;
 	/* These calls fail only without a callback. */
 	(void)uv_timer_init(&fs->loop->uv, &memory->wakeup);
 	(void)uv_prepare_init(&fs->loop->uv, &memory->before_wait);

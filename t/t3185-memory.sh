@@ -49,6 +49,11 @@ packets_received () {
 	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
 }
 
+# remove_attributes PATH...: by a setACL of a client that doesn't know them.
+remove_attributes () {
+	echo 'for path in args: zk.set_acls(path, zk.get_acls("/")[0])' | zk run "$@" && sync m
+}
+
 # crowd_out: a walk that makes everything else old.
 crowd_out () {
 	ls -lR m/crowd >/dev/null &&
@@ -129,9 +134,45 @@ EOT
 test_expect_success 'a private file stays private after a setACL, although its entry was evicted' - <<\EOT
 	fresh_mount posix,cache=64k on_old_kernel &&
 	echo secret >m/private && chmod 600 m/private &&
+	(umask 077 && echo secret >m/born-private) &&
 	ls -lR m/crowd >/dev/null &&
-	echo 'zk.set_acls("/private", zk.get_acls("/")[0])' | zk run && sync m &&
-	test_equal 600 "$(stat -c %a m/private)"
+	remove_attributes /private /born-private &&
+	test_equal '600 600' "$(stat -c %a m/private m/born-private | xargs)"
+EOT
+
+test_expect_success 'so does one in a renamed directory' - <<\EOT
+	fresh_mount posix &&
+	mkdir -m 700 m/closed && (umask 077 && echo secret >m/closed/f) &&
+	mv m/closed m/renamed &&
+	remove_attributes /renamed /renamed/f &&
+	test_equal '700 600' "$(stat -c %a m/renamed m/renamed/f | xargs)"
+EOT
+
+test "$TEST_SERVER" = apache ||
+test_expect_success 'but a revert removes the mode' - <<\EOT
+	fresh_mount posix,cache=64k on_old_kernel &&
+	zk create /reverted value && sync m && zxid=$(status_of m zxid) &&
+	chmod 600 m/reverted &&
+	ls -lR m/crowd >/dev/null &&
+	"$builddir/zkcli" -q -server "$server_addr" revert /reverted "$zxid" && sync m &&
+	test_equal 644 "$(stat -c %a m/reverted)"
+EOT
+
+test_expect_success PRUNE 'the ACLs of directories with a known mtime are within the bound' - <<\EOT
+	zk run <<-\EOF &&
+	from kazoo.security import OPEN_ACL_UNSAFE, make_digest_acl
+	acl = OPEN_ACL_UNSAFE + [make_digest_acl(f"user{i}", "word", read=True) for i in range(200)]
+	zk.create("/guarded", None)
+	for d in range(250):
+	    zk.create(f"/guarded/{d}", None, acl)
+	EOF
+	fresh_mount cache=1m &&
+	for d in $(seq 0 249)
+	do
+		mkdir "m/guarded/$d/new" || return 1
+	done &&
+	ls -lR m/crowd >/dev/null &&
+	wait_for 10 'test "$(status_of m cache_used)" -lt 1200000'
 EOT
 
 test_expect_success PRUNE 'what no server knows outlasts a walk: an empty file of emptydir, and an mtime' - <<\EOT
@@ -204,6 +245,19 @@ do
 		wait_for 20 'test $(($(heap_kib) - before)) -lt 5000'
 	EOT
 done
+
+test_expect_success OWN_MEMORY 'it also returns when a few scattered files go last' - <<\EOT
+	fresh_mount noinotify,timeout=30 &&
+	make_tree /thinned 1 0 &&
+	before=$(heap_kib) &&
+	seq -f 'create /thinned/d0/f%g v' 9000 | "$builddir/zkcli" -q -server "$server_addr" >/dev/null &&
+	ls -lU m/thinned/d0 | awk '/^-/ { print "delete /thinned/d0/" $NF >(NR % 12 ? "most" : "rest") }' &&
+	"$builddir/zkcli" -q -server "$server_addr" <most &&
+	wait_for 30 'test "$(status_of m inodes)" -lt 800' &&
+	sleep 6 && # Both passes of the trimming must be over.
+	"$builddir/zkcli" -q -server "$server_addr" <rest &&
+	wait_for 20 'test $(($(heap_kib) - before)) -lt 5000'
+EOT
 
 test_expect_success 'a removed directory that had entries leaves the cache' - <<\EOT
 	fresh_mount rw &&

@@ -52,7 +52,8 @@ void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown);
  * Ask the kernel to forget these inodes (FUSE_NOTIFY_PRUNE, Linux 6.18). It drops only names that
  * nothing refers to, as it does when memory is short, and waits for no lock of a caller. So it
  * spares open files, working directories, mounts and the directories above those. A watched inode
- * loses its name, but stays.
+ * loses its name, but stays. A directory in which a lookup has failed stays too: the negative name
+ * refers to it. Invalidating that name could detach a mount, if the name exists by then.
  */
 enum { INVAL_PRUNE_COUNT_MAX = 512 };
 void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count);

@@ -613,6 +613,14 @@ void node_take_stat(struct node *node, const struct znode *znode)
 		node->attrs = znode->attrs;
 }
 
+void node_lend_attrs(struct node *node)
+{
+	if (!node->znode || node->znode->attrs_czxid || !node->attrs.has)
+		return;
+	node->znode->attrs = node->attrs;
+	node->znode->attrs_czxid = node->czxid;
+}
+
 /*
  * When the kernel prunes the name of an inode without links, it ends the inode's watches. The
  * notifier still has to raise the last events in a deleted directory, so it is shown a link.

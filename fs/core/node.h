@@ -285,6 +285,12 @@ struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX]);
 /* Show this znode from now on. */
 void node_take_stat(struct node *node, const struct znode *znode);
 
+/*
+ * Give the node's attributes to its entry, if that is new. The next ACL is compared with them, so
+ * that a private file stays private.
+ */
+void node_lend_attrs(struct node *node);
+
 /* The stored attributes of a znode, with the mtime that is shown for it now, but no stamp. */
 struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir);
 

@@ -175,11 +175,7 @@ struct node *node_restore(struct fs *fs, struct node_slot *slot)
 	node->attached = true;
 	node->key = bytes_dup(path);
 	node->znode = znode_use(fs, path);
-	/* The next ACL is compared with these, so that a private file stays private. */
-	if (!node->znode->attrs_czxid && node->attrs.has) {
-		node->znode->attrs = node->attrs;
-		node->znode->attrs_czxid = bare->stat.czxid;
-	}
+	node_lend_attrs(node);
 	/* former_answered has not seen the answers that came meanwhile. */
 	newest = &node->znode->stat;
 	node->stat = newest->czxid == bare->stat.czxid && newest->mzxid > bare->stat.mzxid

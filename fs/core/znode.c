@@ -54,9 +54,12 @@ void znode_recount(struct znode_cache *cache, struct znode *znode)
 	if (znode->children_memory && znode->children_memory != no_children)
 		size += mem_cost(0);
 	size += announced_cost(znode->announced);
-	cache->overhead -= znode->overhead;
-	znode->overhead = size < UINT32_MAX ? (uint32_t)size : UINT32_MAX;
-	cache->overhead += znode->overhead;
+	if (size > UINT32_MAX)
+		size = UINT32_MAX;
+	cache->overhead += size - znode->overhead;
+	if (znode->is_spared)
+		cache->spared_cost += size - znode->overhead;
+	znode->overhead = (uint32_t)size;
 	recount_pinned(cache, znode);
 }
 
@@ -114,7 +117,8 @@ static struct znode *entry_new(struct znode_cache *cache, struct bytes path)
 static void leave_lru(struct znode_cache *cache, struct znode *znode)
 {
 	list_remove(&znode->lru);
-	cache->spared_count -= znode->is_spared;
+	if (znode->is_spared)
+		cache->spared_cost -= znode->overhead;
 	znode->is_spared = false;
 }
 
@@ -178,8 +182,9 @@ static void evict(struct znode_cache *cache, struct znode *znode)
 		znode_store_children(cache, znode, NULL);
 	if (is_used)
 		return;
+	znode_acl_drop(cache, znode);
 	znode->is_spared = true;
-	cache->spared_count++;
+	cache->spared_cost += znode->overhead;
 	list_append(&cache->spared, &znode->lru);
 }
 
@@ -191,7 +196,7 @@ static struct znode *next_victim(const struct znode_cache *cache)
 	struct list *oldest = list_first(&cache->lru);
 	struct znode *znode;
 
-	if (is_full && cache->spared_count > cache->unpinned_max / SPARED_SHARE / sizeof(*znode))
+	if (is_full && cache->spared_cost > cache->unpinned_max / SPARED_SHARE)
 		oldest = list_first(&cache->spared);
 	znode = oldest ? list_item(oldest, struct znode, lru) : NULL;
 	return znode && (is_full || znode->is_gone) ? znode : NULL;

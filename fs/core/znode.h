@@ -41,8 +41,8 @@ struct zk_reply;
  * Memory is bounded by fs/memory.h: beyond unpinned_max, the least recently used entries are freed.
  * An entry that is in use loses its value instead. The rest of it is pinned: its ACL, which new
  * znodes may inherit, and its list of children if that is needed to find deletions after a
- * reconnection. An entry that tells what no server knows is spared: it loses its value and its
- * list, and is freed only when such entries take a quarter of the cache.
+ * reconnection. An entry that tells what no server knows is spared: it loses its value, its
+ * list and its ACL, and is freed only when such entries take a quarter of the cache.
  */
 
 /* Whoever wants a longer list of children gets EFBIG. */
@@ -224,7 +224,7 @@ struct znode_cache {
 	struct map by_hash; /* the entries that have an ACL */
 	struct list lru;
 	struct list spared;
-	size_t spared_count;
+	size_t spared_cost;
 	size_t size;           /* of values, ACLs and lists */
 	size_t overhead;       /* what the entries take in the heap besides that */
 	size_t pinned_cost;    /* the part of those two that no eviction can free */

@@ -244,10 +244,15 @@ static struct own *own_of_event(const struct change *change, enum zk_event_type 
 
 static void raise_noticed(struct fs *fs, const struct rename_marker *notice, struct bytes path)
 {
+	/* This comes first, because a bare node makes an entry when it is restored. */
+	struct node *node = node_of_path(fs, path);
 	struct znode *znode = znode_peek(fs, path);
 
+	/* The next ACL is not compared with the cached mode. */
 	if (znode && notice->session == NOTICE_OF_REMOVAL)
-		znode->attrs_czxid = 0; /* The next ACL is not compared with the cached mode. */
+		znode->attrs_czxid = 0;
+	if (node && notice->session == NOTICE_OF_REMOVAL)
+		node->attrs.has &= ~(unsigned)ATTRS_MODE;
 	change_raise_attrs(fs, path);
 }
 

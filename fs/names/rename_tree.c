@@ -192,6 +192,7 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 			new_path(move_of(renaming, bytes_of_text(nodes[i]->path)), nodes[i]->path);
 
 		node_move(fs, nodes[i], bytes_of_text(path), czxid);
+		node_lend_attrs(nodes[i]);
 		inval_inode(fs, nodes[i]->nodeid);
 		free(path);
 	}

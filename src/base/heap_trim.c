@@ -118,7 +118,7 @@ static bool has_shrunk(const struct heap_trim *trim, size_t used_size)
 {
 	size_t freed_size = trim->peak_size - used_size;
 
-	return freed_size >= SHRINK_SIZE_MIN && freed_size >= trim->peak_size / 4;
+	return freed_size >= trim->shrink_size_min && freed_size >= trim->peak_size / 4;
 }
 
 void heap_trim_step(struct heap_trim *trim, msec_t now_ms, size_t used_size)
@@ -146,8 +146,10 @@ void heap_trim_request(struct heap_trim *trim, msec_t now_ms)
 
 void heap_trim_init(struct heap_trim *trim, size_t huge_size)
 {
-	*trim = (struct heap_trim){
-		.heap_begin = heap_end(), .huge_size = huge_size, .due_ms = INT64_MAX};
+	*trim = (struct heap_trim){.heap_begin = heap_end(),
+				   .huge_size = huge_size,
+				   .shrink_size_min = SHRINK_SIZE_MIN,
+				   .due_ms = INT64_MAX};
 }
 
 void heap_trim_release(struct heap_trim *trim)

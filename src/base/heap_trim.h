@@ -16,8 +16,9 @@
 struct heap_trim {
 	char *heap_begin;
 	size_t huge_size;
-	size_t peak_size; /* of the data in use, since the last pass */
-	msec_t due_ms;    /* of the next slice; INT64_MAX: none is planned */
+	size_t shrink_size_min; /* less causes no pass; the owner may change it */
+	size_t peak_size;       /* of the data in use, since the last pass */
+	msec_t due_ms;          /* of the next slice; INT64_MAX: none is planned */
 	/* A pass briefly extends the heap. The owner sets this if a limit may forbid that. */
 	bool must_not_grow;
 	bool has_second_pass;
