@@ -148,6 +148,15 @@ test_expect_success 'so does one in a renamed directory' - <<\EOT
 	test_equal '700 600' "$(stat -c %a m/renamed m/renamed/f | xargs)"
 EOT
 
+test_expect_success 'so does an empty one of emptydir, after an exchange' - <<\EOT
+	fresh_mount posix,emptydir &&
+	(umask 077 && mkdir m/left m/right && : >m/left/f && echo secret >m/right/f) &&
+	ls -lR m/left m/right &&
+	"$PYTHON" -c 'import ctypes; assert not ctypes.CDLL(None).renameat2(-100, b"m/left", -100, b"m/right", 2)' &&
+	remove_attributes /right/f &&
+	test_equal 600 "$(stat -c %a m/right/f)"
+EOT
+
 test "$TEST_SERVER" = apache ||
 test_expect_success 'but a revert removes the mode' - <<\EOT
 	fresh_mount posix,cache=64k on_old_kernel &&
@@ -257,6 +266,15 @@ test_expect_success OWN_MEMORY 'it also returns when a few scattered files go la
 	sleep 6 && # Both passes of the trimming must be over.
 	"$builddir/zkcli" -q -server "$server_addr" <rest &&
 	wait_for 20 'test $(($(heap_kib) - before)) -lt 5000'
+EOT
+
+test_expect_success OWN_MEMORY 'trimming the heap near a resource limit does no harm' - <<\EOT
+	fresh_mount rw &&
+	data_kib=$(awk '/^VmData:/ { print $2 }' "/proc/$(mount_pid m)/status") &&
+	prlimit --pid "$(mount_pid m)" --data=$(((data_kib + 700) * 1024)) &&
+	head -c 100000 /dev/zero >m/brief && cat m/brief >/dev/null && rm m/brief &&
+	sleep 2 && # The pass is due after one second, and leaves no trace.
+	test_equal CONNECTED "$(status_of m state)"
 EOT
 
 test_expect_success 'a removed directory that had entries leaves the cache' - <<\EOT

@@ -615,7 +615,7 @@ void node_take_stat(struct node *node, const struct znode *znode)
 
 void node_lend_attrs(struct node *node)
 {
-	if (!node->znode || node->znode->attrs_czxid || !node->attrs.has)
+	if (!node->znode || node->znode->attrs_czxid >= node->czxid || !node->attrs.has)
 		return;
 	node->znode->attrs = node->attrs;
 	node->znode->attrs_czxid = node->czxid;

@@ -286,8 +286,8 @@ struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX]);
 void node_take_stat(struct node *node, const struct znode *znode);
 
 /*
- * Give the node's attributes to its entry, if that is new. The next ACL is compared with them, so
- * that a private file stays private.
+ * Give the node's attributes to its entry, if that has none of this znode or a later one. The next
+ * ACL is compared with them, so that a private file stays private.
  */
 void node_lend_attrs(struct node *node);
 

@@ -11,8 +11,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "src/base/mem.h"
-
 enum {
 	SHRINK_SIZE_MIN = 4 << 20,
 	FIRST_PASS_MS = 1000,
@@ -62,9 +60,11 @@ static void set_small_pages(struct heap_trim *trim, bool has_small_pages)
 static bool take_block(struct heap_trim *trim)
 {
 	char *end = heap_end();
-	void **block = mem_alloc(trim->block_size);
+	void **block = malloc(trim->block_size);
 	uintptr_t at = (uintptr_t)block;
 
+	if (!block)
+		return false; /* a resource limit forbids it */
 	*block = trim->blocks;
 	trim->blocks = block;
 	advise((char *)(block + 1), (char *)block + trim->block_size, MADV_DONTNEED);
