@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fs/core/inval.h"
+#include "fs/core/listing.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "src/base/log.h"
@@ -191,6 +192,9 @@ static void send_all(struct store *store, const struct znode *znode)
 				   (store->change.follows_mv || znode->stat.ephemeral_owner);
 	store->noticed_cversion = (int32_t)((uint32_t)znode->stat.cversion + 2);
 	send_notice(store);
+	/* The kernel may ask for the directory after a rename, and the notice outdates its Stat. */
+	if (store->change.follows_mv)
+		listing_refresh(fs, path_of(store));
 	if (store->change.mzxid)
 		return;
 	store->pending++;
