@@ -53,7 +53,7 @@ static size_t bare_size(bool has_extra, size_t path_size)
 
 static size_t bare_cost(bool has_extra, size_t path_size)
 {
-	return mem_cost(bare_size(has_extra, path_size)) + 2 * MAP_BUCKET_COST;
+	return mem_cost(bare_size(has_extra, path_size)) + (size_t)2 * MAP_BUCKET_COST;
 }
 
 static void bare_free(struct fs *fs, struct bare *bare)

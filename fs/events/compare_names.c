@@ -42,7 +42,8 @@ static struct copied_list *copy_list(struct bytes path, const struct jute_string
 	struct copied_list *list = mem_alloc(sizeof(*list) + path_size + 1 + size);
 	char *encoded = list->path + path_size + 1;
 
-	memcpy(list->path, path.data, path_size);
+	if (path_size > 0)
+		memcpy(list->path, path.data, path_size);
 	list->path[path_size] = '\0';
 	if (size > 0)
 		memcpy(encoded, names->encoded.data, size);

@@ -270,7 +270,7 @@ static bool may_begin(struct search *search)
 {
 	if (!search->reader)
 		return refuse(search, "the server keeps no history");
-	return usec_monotonic() - search->job->begun_us < ZK_CHANGED_WAIT_MS_MAX * 1000 ||
+	return usec_monotonic() - search->job->begun_us < ZK_CHANGED_WAIT_MS_MAX * 1000LL ||
 	       refuse(search, "the server is busy");
 }
 

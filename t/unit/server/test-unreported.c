@@ -195,7 +195,7 @@ static void a_slow_history_holds_up_no_session(void **state)
 
 	/* Other reads of the past have no limit, and never get the late answer. */
 	fake_read(driver, WATCHER, ZK_OP_EXISTS, "/zookeeper/at", false);
-	fake_advance(driver, 2 * ZK_CHANGED_WAIT_MS_MAX);
+	fake_advance(driver, 2LL * ZK_CHANGED_WAIT_MS_MAX);
 	answer_as_driver(driver, ZK_OK);
 	fake_expect_nothing(driver, WATCHER);
 	answer_as_driver(driver, ZK_NOAUTH);
