@@ -1,8 +1,8 @@
 /*
  * zkfs: mount the namespace of a ZooKeeper ensemble. See zkfs(8).
  *
- * The order matters: the notifier is forked while this process has no thread,
- * no loop and no /dev/fuse that it could inherit.
+ * The order matters: the helpers are forked while this process has no thread,
+ * no loop and no /dev/fuse that they could inherit.
  */
 #include <errno.h>
 #include <signal.h>
@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "fs/child.h"
+#include "fs/core/invalidator.h"
 #include "fs/core/options.h"
 #include "fs/events/notifier.h"
 #include "fs/mount.h"
@@ -68,13 +69,15 @@ static int check_needs(const struct fs_options *options, struct error *ret_error
 
 static int run(const struct fs_options *options)
 {
-	struct notifier notifier = {.fd = -1};
+	struct helper notifier = {.fd = -1}, invalidator;
 	struct report report;
 	struct mount_parts parts = {
 		.options = options,
 		.notifier = &notifier,
+		.invalidator = &invalidator,
 		.report = &report,
 	};
+	struct error why;
 	int status;
 
 	log_signals_ignore();
@@ -83,11 +86,17 @@ static int run(const struct fs_options *options)
 	/* A node in the background has no terminal to lose, and its ensemble needs its server. */
 	if (!options->foreground) /* The call cannot fail. */
 		(void)signal(SIGHUP, options->source_kind == FS_SOURCE_CONFIG ? SIG_IGN : SIG_DFL);
+	status = invalidator_start(&invalidator);
+	if (status < 0) {
+		error_set(&why, status, "can't start a helper process: %s", strerror(-status));
+		return report_failure(&report, FS_EXIT_MOUNT, why.text);
+	}
 	if (options->inotify)
 		(void)notifier_start(
 			&notifier); /* if it fails, .zkfs/status says that inotify is off */
 	status = mount_run(&parts);
-	notifier_stop(&notifier);
+	helper_stop(&invalidator);
+	helper_stop(&notifier);
 	return status;
 }
 

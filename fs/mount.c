@@ -198,7 +198,7 @@ static void do_mount(struct mount *mount)
 	mount->has_fuse_poll = true;
 	mount->fuse_poll.data = mount;
 	uv_poll_start(&mount->fuse_poll, UV_READABLE, on_fuse_readable);
-	mount->fs.inval = inval_new(&mount->fs);
+	mount->fs.inval = inval_new(&mount->fs, mount->parts->invalidator);
 	announce(mount);
 }
 
@@ -737,26 +737,14 @@ static void close_handle(uv_handle_t *handle)
 		uv_close(handle, NULL);
 }
 
-/*
- * The invalidation thread may wait for the lock of a directory, whose holder waits for an answer.
- * An unmount would not end that, because the thread's call keeps /dev/fuse open.
- */
-static void end_requests(struct mount *mount)
-{
-	request_fail_all(&mount->fs, EIO);
-	while (!inval_stop(mount->fs.inval)) {
-		uv_sleep(1);
-		take_requests(mount, MOUNT_BATCH_MAX);
-		request_fail_all(&mount->fs, EIO);
-	}
-}
-
 /* The mount goes first, so that nobody waits for an answer any more. */
 static void release(struct mount *mount)
 {
 	struct fs *fs = &mount->fs;
 
-	end_requests(mount);
+	request_fail_all(fs, EIO);
+	inval_free(fs->inval);
+	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	memory_free(mount->memory);
 	check_free(mount->check);
 	if (mount->has_fuse_poll)
@@ -765,8 +753,6 @@ static void release(struct mount *mount)
 		(void)close(mount->fuse_fd_copy); /* nothing was written to it */
 	if (fs->fuse)
 		kernel_unmount(fs, fs->device);
-	inval_free(fs->inval);
-	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	home_free(mount->home);
 	failover_free(mount->failover);
 	stale_free(mount->stale);

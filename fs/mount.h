@@ -20,7 +20,8 @@
  */
 struct mount_parts {
 	const struct fs_options *options;
-	struct notifier *notifier; /* started; stopped by the caller */
+	struct helper *notifier; /* The caller starts and stops both helpers. */
+	struct helper *invalidator;
 	struct report *report;
 };
 

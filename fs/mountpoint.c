@@ -85,12 +85,21 @@ static int unmount_by_helper(const char *dir)
 	return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? 0 : -EPERM;
 }
 
-int mountpoint_clean(const char *dir)
+/* Attributes may still be in the kernel's cache, but statfs(2) always asks the daemon. */
+static bool is_dead(const char *dir)
 {
 	struct statfs statfs_buf;
+	int result = statfs(dir, &statfs_buf);
 
-	/* Attributes may still be in the kernel's cache: statfs(2) always asks the daemon. */
-	while (statfs(dir, &statfs_buf) < 0 && errno == ENOTCONN) {
+	/* The connection may have ended during the call. */
+	if (result < 0 && errno == ECONNABORTED)
+		result = statfs(dir, &statfs_buf);
+	return result < 0 && errno == ENOTCONN;
+}
+
+int mountpoint_clean(const char *dir)
+{
+	while (is_dead(dir)) {
 		int err = 0;
 
 		if (umount2(dir, MNT_DETACH) < 0)

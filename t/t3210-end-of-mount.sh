@@ -92,12 +92,13 @@ test_expect_success "kill -9 of zkfs in the midst: no process hangs, the next mo
 	done
 EOT
 
-test_expect_success 'kill -9 of its notifier: the mount serves on' - <<\EOT
+test_expect_success 'kill -9 of its helpers: the mount serves on, and logs what it has lost' - <<\EOT
 	main=$(mount_pid m1) &&
 	for pid in $(mount_pids m1)
 	do
 		test "$pid" = "$main" || kill -9 "$pid" || return 1
 	done &&
+	wait_for 10 'grep "ERROR.*zkfs-inval has died" m1.log' &&
 	echo x >m1/alive &&
 	test_equal x "$(zk get /alive)" &&
 	ls m1/s >/dev/null &&

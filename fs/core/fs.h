@@ -22,7 +22,7 @@
 /*
  * A mount: a FUSE daemon that shows the znodes of an ensemble as files and
  * directories. All of it runs on one thread, the loop's; the two helpers that may
- * block on the kernel (fs/core/inval.h, fs/events/notifier.h) share no state with it.
+ * block on the kernel (fs/core/invalidator.h, fs/events/notifier.h) are processes.
  *
  *	kernel --- mount.c --- ops.c ---+--- namespace.c attr.c dir.c xattr.c   names
  *	                                +--- file.c commit.c                    values
@@ -49,7 +49,7 @@
  * Rules that hold everywhere:
  *  1. A FUSE request is answered exactly once, through fs/core/request.h.
  *  2. No callback of the client and no FUSE handler ever blocks or takes a
- *     lock of our own mount; that is for the inval thread and the notifier.
+ *     lock of our own mount; that is for the invalidator and the notifier.
  *  3. What a server reply or a watch event says is stored (znode.h) before
  *     anybody is told of it: a racing LOOKUP must see the new state.
  *  4. A znode path is the server's full path, the chroot included. Only

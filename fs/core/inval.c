@@ -1,18 +1,26 @@
 #include "fs/core/inval.h"
 
+#include <errno.h>
 #include <linux/fuse.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
 
 #include "fs/core/fs.h"
+#include "fs/core/invalidator.h"
 #include "src/base/assert.h"
 #include "src/base/list.h"
+#include "src/base/log.h"
 #include "src/base/mem.h"
 
-/* Beyond this number of jobs, names end by their lifetimes (node_cache_timeout). */
-enum { INVAL_COUNT_MAX = 200000 };
+enum {
+	/* Beyond this number of jobs, names end by their lifetimes (node_cache_timeout). */
+	INVAL_COUNT_MAX = 200000,
+	/* Each batch under way holds a clone of the device. Further names share a batch. */
+	INVAL_BATCHES_MAX = 16,
+	INVAL_SILENCE_MS = 100,
+	INVAL_RETRY_MS = 50,
+};
 
 struct job {
 	struct list link;
@@ -21,65 +29,103 @@ struct job {
 };
 
 struct inval {
-	struct fuse_session *fuse;
-	pthread_t thread;
-	pthread_mutex_t mutex;
-	pthread_cond_t changed;
-	struct list jobs;
-	size_t count;
-	uint64_t queued_count; /* used by the loop alone */
+	struct fs *fs;
+	int device;
+	struct helper *invalidator; /* NULL after its death */
+	uv_poll_t poll;
+	uv_timer_t retry;
+	struct list jobs; /* not sent yet */
+	unsigned batch_count;
+	uint64_t queued_count;
 	uint64_t done_count;
-	bool stopping;
-	bool is_calling;
 	bool can_prune;
 };
 
-static void job_free(struct job *job)
+/* Free the jobs before that link. */
+static void free_jobs(struct inval *inval, const struct list *end)
 {
-	list_remove(&job->link);
-	free(job->shown);
-	free(job);
-}
+	while (inval->jobs.next != end) {
+		struct job *job = list_item(inval->jobs.next, struct job, link);
 
-static struct job *next_job(struct inval *inval)
-{
-	struct list *link = list_first(&inval->jobs);
-
-	if (!link)
-		return NULL;
-	list_remove(link);
-	inval->count--;
-	return list_item(link, struct job, link);
-}
-
-static void *run(void *data)
-{
-	struct inval *inval = data;
-
-	pthread_mutex_lock(&inval->mutex);
-	while (!inval->stopping) {
-		struct job *job = next_job(inval);
-
-		if (!job) {
-			pthread_cond_wait(&inval->changed, &inval->mutex);
-			continue;
-		}
-		inval->is_calling = true;
-		pthread_mutex_unlock(&inval->mutex);
-		/* The result tells whether the kernel held that name, which doesn't matter. */
-		(void)fuse_lowlevel_notify_inval_entry(inval->fuse, job->parent_nodeid, job->shown,
-						       strlen(job->shown));
-		job_free(job);
-		pthread_mutex_lock(&inval->mutex);
-		inval->is_calling = false;
-		inval->done_count++;
+		list_remove(&job->link);
+		free(job->shown);
+		free(job);
 	}
-	pthread_mutex_unlock(&inval->mutex);
-	return NULL;
+}
+
+/*
+ * While the server is silent, a caller can hold a directory's lock for long. The invalidator must
+ * not wait there: if it is killed together with zkfs, as systemd does after a crash, nobody
+ * answers the other callers that are ahead of it.
+ */
+static bool must_wait(const struct fs *fs, const struct job *job)
+{
+	const struct node *dir = node_find(fs, job->parent_nodeid);
+	msec_t progress_ms = zk_client_last_progress(client_session(fs->client));
+
+	return dir && dir->locked_dir > 0 &&
+	       loop_now_ms(fs->loop) - progress_ms >= INVAL_SILENCE_MS;
+}
+
+static bool send_batch(struct inval *inval)
+{
+	struct invalidator_batch batch = {0};
+	const struct list *end;
+
+	for (end = inval->jobs.next; end != &inval->jobs; end = end->next) {
+		const struct job *job = list_item(end, struct job, link);
+
+		if (must_wait(inval->fs, job) ||
+		    !invalidator_batch_add(&batch, job->parent_nodeid, job->shown))
+			break;
+	}
+	if (batch.size == 0 || invalidator_send(inval->invalidator, inval->device, &batch) < 0)
+		return false;
+	free_jobs(inval, end);
+	inval->batch_count++;
+	return true;
+}
+
+static void send_jobs(struct inval *inval);
+
+static void on_retry(uv_timer_t *timer)
+{
+	send_jobs(timer->data);
+}
+
+static void send_jobs(struct inval *inval)
+{
+	while (!list_is_empty(&inval->jobs) && inval->batch_count < INVAL_BATCHES_MAX) {
+		if (!send_batch(inval)) {
+			(void)uv_timer_start(&inval->retry, on_retry, INVAL_RETRY_MS, 0);
+			return;
+		}
+	}
+}
+
+static void on_answer(uv_poll_t *poll, int status, int events)
+{
+	struct inval *inval = poll->data;
+	int count;
+
+	while ((count = invalidator_receive(inval->invalidator)) >= 0) {
+		inval->done_count += (uint64_t)count;
+		inval->batch_count--;
+	}
+	if (count == -EAGAIN) {
+		send_jobs(inval);
+		return;
+	}
+	log_error("mount", "the process zkfs-inval has died, so removed files may stay visible "
+			   "until the kernel's cache expires; restart the mount");
+	(void)uv_poll_stop(poll); /* always 0 */
+	inval->invalidator = NULL;
+	inval->done_count = UINT64_MAX;
+	free_jobs(inval, &inval->jobs);
 }
 
 /* libfuse has this call from 3.18 on. A kernel without it answers EINVAL. */
-static bool prune(struct fuse_session *fuse, const uint64_t *nodeids, size_t count)
+static bool prune(int device, const uint64_t *nodeids, size_t count)
 {
 	enum { NOTIFY_PRUNE = 9 };
 	struct {
@@ -91,48 +137,40 @@ static bool prune(struct fuse_session *fuse, const uint64_t *nodeids, size_t cou
 				      {(void *)nodeids, count * sizeof(*nodeids)}};
 
 	head.header.len = (uint32_t)(parts[0].iov_len + parts[1].iov_len);
-	return writev(fuse_session_fd(fuse), parts, 2) > 0;
+	return writev(device, parts, 2) > 0;
 }
 
-struct inval *inval_new(struct fs *fs)
+struct inval *inval_new(struct fs *fs, struct helper *invalidator)
 {
 	struct inval *inval = mem_zalloc(sizeof(*inval));
 
-	inval->fuse = fs->fuse;
-	inval->can_prune = prune(fs->fuse, NULL, 0);
+	inval->fs = fs;
+	inval->device = fuse_session_fd(fs->fuse);
+	inval->invalidator = invalidator;
+	inval->can_prune = prune(inval->device, NULL, 0);
 	list_init(&inval->jobs);
-	pthread_mutex_init(&inval->mutex, NULL);
-	pthread_cond_init(&inval->changed, NULL);
-	ASSERT(pthread_create(&inval->thread, NULL, run, inval) == 0);
+	ASSERT(uv_poll_init(&fs->loop->uv, &inval->poll, invalidator->fd) == 0);
+	(void)uv_timer_init(&fs->loop->uv, &inval->retry); /* never fails */
+	inval->poll.data = inval->retry.data = inval;
+	ASSERT(uv_poll_start(&inval->poll, UV_READABLE, on_answer) == 0);
 	return inval;
 }
 
-bool inval_stop(struct inval *inval)
+static void on_poll_closed(uv_handle_t *poll)
 {
-	bool is_calling;
+	struct inval *inval = poll->data;
 
-	if (!inval)
-		return true;
-	pthread_mutex_lock(&inval->mutex);
-	inval->stopping = true;
-	is_calling = inval->is_calling;
-	pthread_cond_signal(&inval->changed);
-	pthread_mutex_unlock(&inval->mutex);
-	return !is_calling;
+	uv_close((uv_handle_t *)&inval->retry, loop_free_data);
 }
 
 void inval_free(struct inval *inval)
 {
-	struct job *job;
-
 	if (!inval)
 		return;
-	pthread_join(inval->thread, NULL);
-	while ((job = next_job(inval)))
-		job_free(job);
-	pthread_cond_destroy(&inval->changed);
-	pthread_mutex_destroy(&inval->mutex);
-	free(inval);
+	free_jobs(inval, &inval->jobs);
+	uv_close((uv_handle_t *)&inval->poll, on_poll_closed);
+	if (inval->invalidator)
+		helper_dismiss(inval->invalidator);
 }
 
 /* False: the kernel has not processed the reply that creates this inode yet. */
@@ -195,7 +233,7 @@ void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count)
 {
 	/* After a failure, the kernel keeps the inodes until it needs their memory. */
 	if (inval_can_prune(fs))
-		(void)prune(fs->fuse, nodeids, count);
+		(void)prune(fs->inval->device, nodeids, count);
 }
 
 void inval_pages(struct fs *fs, uint64_t nodeid)
@@ -221,22 +259,17 @@ void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value)
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 	struct inval *inval = fs->inval;
+	struct job *job;
 
-	if (!inval)
+	if (!inval || !inval->invalidator ||
+	    inval->queued_count - inval->done_count >= INVAL_COUNT_MAX)
 		return;
-	pthread_mutex_lock(&inval->mutex);
-	if (inval->count < INVAL_COUNT_MAX) {
-		struct job *job = mem_zalloc(sizeof(*job));
-
-		list_init(&job->link);
-		job->parent_nodeid = parent_nodeid;
-		job->shown = mem_strdup(shown);
-		list_append(&inval->jobs, &job->link);
-		inval->count++;
-		inval->queued_count++;
-		pthread_cond_signal(&inval->changed);
-	}
-	pthread_mutex_unlock(&inval->mutex);
+	job = mem_alloc(sizeof(*job));
+	*job = (struct job){.parent_nodeid = parent_nodeid, .shown = mem_strdup(shown)};
+	list_init(&job->link);
+	list_append(&inval->jobs, &job->link);
+	inval->queued_count++;
+	send_jobs(inval);
 }
 
 uint64_t inval_queued_count(const struct fs *fs)
@@ -246,12 +279,5 @@ uint64_t inval_queued_count(const struct fs *fs)
 
 uint64_t inval_done_count(const struct fs *fs)
 {
-	uint64_t count;
-
-	if (!fs->inval)
-		return UINT64_MAX;
-	pthread_mutex_lock(&fs->inval->mutex);
-	count = fs->inval->done_count;
-	pthread_mutex_unlock(&fs->inval->mutex);
-	return count;
+	return fs->inval ? fs->inval->done_count : UINT64_MAX;
 }

@@ -8,6 +8,7 @@
 #include "src/base/bytes.h"
 
 struct fs;
+struct helper;
 struct node;
 
 /*
@@ -18,13 +19,11 @@ struct node;
  * pages). So no later answer, such as that to a sync, is met with older ones.
  *
  * Invalidating a name waits for the directory's lock, which a caller of this
- * mount may hold until it is answered. So a thread does that, which shares one
- * queue with the loop and nothing else.
+ * mount may hold until it is answered. So names are queued for a process that does
+ * that (fs/core/invalidator.h).
  */
-struct inval *inval_new(struct fs *fs);
-/* Let the thread begin no further call. False: it is still in one, so call this again. */
-bool inval_stop(struct inval *inval);
-/* Join the stopped thread. */
+struct inval *inval_new(struct fs *fs, struct helper *invalidator);
+/* This also dismisses the invalidator. NULL is fine. */
 void inval_free(struct inval *inval);
 
 /*
@@ -59,7 +58,7 @@ enum { INVAL_PRUNE_COUNT_MAX = 512 };
 void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count);
 bool inval_can_prune(const struct fs *fs);
 
-/* The number of names that have been queued, and the number that the thread is done with. */
+/* The number of names that have been queued, and the number of those that are done. */
 uint64_t inval_queued_count(const struct fs *fs);
 uint64_t inval_done_count(const struct fs *fs);
 

@@ -7,8 +7,10 @@ fs_libfs_a_SOURCES += \
 	%D%/call.c %D%/call.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
+	%D%/helper.c %D%/helper.h \
 	%D%/incidents.h \
 	%D%/inval.c %D%/inval.h \
+	%D%/invalidator.c %D%/invalidator.h \
 	%D%/journal.c %D%/journal.h \
 	%D%/listing.c %D%/listing.h \
 	%D%/name.c %D%/name.h \

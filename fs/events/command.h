@@ -13,8 +13,8 @@
 #include "src/base/msec.h"
 
 struct fs;
+struct helper;
 struct node;
-struct notifier;
 struct prefetch_question;
 
 /*
@@ -150,7 +150,7 @@ bool command_moves_into(const struct command *command, const struct node *dir);
 
 /* The command that is with the notifier, or NULL; the notifier, NULL before it is attached. */
 struct command *inject_current(const struct fs *fs);
-const struct notifier *inject_notifier(const struct fs *fs);
+const struct helper *inject_notifier(const struct fs *fs);
 const struct commands *inject_commands(const struct fs *fs);
 
 #endif

@@ -132,7 +132,7 @@ const char *inject_off_reason(const struct fs *fs)
 	return fs->inject->off_reason;
 }
 
-const struct notifier *inject_notifier(const struct fs *fs)
+const struct helper *inject_notifier(const struct fs *fs)
 {
 	return fs->inject->notifier;
 }
@@ -431,7 +431,7 @@ struct inject *inject_new(struct fs *fs)
 	return inject;
 }
 
-void inject_attach(struct fs *fs, struct notifier *notifier, const char *dir,
+void inject_attach(struct fs *fs, struct helper *notifier, const char *dir,
 		   void (*then)(void *data), void *data)
 {
 	struct inject *inject = fs->inject;

@@ -35,7 +35,7 @@ void inject_free(struct inject *inject);
  * off. then runs once it is known which; until then the notifier looks at the
  * mount by its name, and an umount would be EBUSY.
  */
-void inject_attach(struct fs *fs, struct notifier *notifier, const char *dir,
+void inject_attach(struct fs *fs, struct helper *notifier, const char *dir,
 		   void (*then)(void *data), void *data);
 /* Why inotify is off, for .zkfs/status; NULL while it works. */
 const char *inject_off_reason(const struct fs *fs);

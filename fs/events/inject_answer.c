@@ -21,7 +21,7 @@ static const char notifier_handle;
 
 static bool is_notifier(const struct fs *fs, fuse_req_t fuse)
 {
-	const struct notifier *notifier = inject_notifier(fs);
+	const struct helper *notifier = inject_notifier(fs);
 
 	return notifier && notifier->pid > 0 && fuse_req_ctx(fuse)->pid == notifier->pid;
 }

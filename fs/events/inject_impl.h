@@ -9,7 +9,7 @@
 /* Shared by inject_queue.c, which queues commands, and inject.c, which performs them. */
 struct inject {
 	struct fs *fs;
-	struct notifier *notifier;
+	struct helper *notifier;
 	const char *off_reason;
 	struct commands commands;
 	struct prefetch prefetch;

@@ -9,18 +9,12 @@
 #ifndef SYS_open_tree
 #define SYS_open_tree 428
 #endif
-#ifndef SYS_close_range
-#define SYS_close_range 436
-#endif
 #ifndef SYS_openat2
 #define SYS_openat2 437
 #endif
 
 /* The flags of linux/openat2.h and linux/mount.h. */
 enum { NO_XDEV = 0x01, NO_SYMLINKS = 0x04, BENEATH = 0x08, CLONE_TREE = 0x01 };
-
-/* A container's limit of open files can be a billion. */
-enum { CLOSE_COUNT_MAX = 65536 };
 
 int new_openat2_beneath(int dir, const char *path, int flags)
 {
@@ -36,12 +30,4 @@ int new_openat2_beneath(int dir, const char *path, int flags)
 int new_open_tree_clone(const char *path)
 {
 	return (int)syscall(SYS_open_tree, AT_FDCWD, path, CLONE_TREE | O_CLOEXEC);
-}
-
-void new_close_range(int first, int last)
-{
-	if (syscall(SYS_close_range, first, last, 0) == 0)
-		return;
-	for (int fd = first; fd <= last && fd < CLOSE_COUNT_MAX; fd++)
-		close(fd);
 }

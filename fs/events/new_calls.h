@@ -2,7 +2,7 @@
 #define FS_NEW_CALLS_H
 
 /*
- * System calls of Linux 5.2 to 5.9, for which musl, older glibc and older kernel headers have no
+ * System calls of Linux 5.2 to 5.6, for which musl, older glibc and older kernel headers have no
  * declarations. Old kernels, seccomp filters and emulators refuse them at run time too.
  */
 
@@ -11,8 +11,5 @@ int new_openat2_beneath(int dir, const char *path, int flags);
 
 /* open_tree(2): a detached clone of the mount at path. -1 and errno. */
 int new_open_tree_clone(const char *path);
-
-/* Close the descriptors from first to last, one by one if close_range(2) is refused. */
-void new_close_range(int first, int last);
 
 #endif

@@ -3,17 +3,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/events/new_calls.h"
 #include "fs/events/reach.h"
 
 /* A command is one packet: a byte op, a byte for each flag, then four names that end by '\0'. */
@@ -190,35 +186,14 @@ static bool serve_one(struct child *child)
 	return send(child->socket, &result, sizeof(result), MSG_NOSIGNAL) == sizeof(result);
 }
 
-/* Close everything that the parent had open: others may wait for the end of a pipe. */
-static void close_all_but(int fd)
-{
-	int null = open("/dev/null", O_RDWR);
-
-	for (int i = 0; null >= 0 && i < 3; i++)
-		if (i != fd && i != null)
-			(void)dup2(null, i);
-	if (fd > 3)
-		new_close_range(3, fd - 1);
-	new_close_range(fd > 2 ? fd + 1 : 3, INT_MAX);
-}
-
-static _Noreturn void child_main(int socket)
+static void serve(int socket)
 {
 	struct child child = {.socket = socket};
 	bool serving = true;
 	time_t checked = 0; /* commands must not keep the looks at other namespaces away */
 
 	reach_init(&child.reach);
-	close_all_but(socket);
-	/* The notifier ends with its socket; signals from the terminal are for the daemon. */
-	signal(SIGINT, SIG_IGN);
-	signal(SIGTERM, SIG_IGN);
-	signal(SIGHUP, SIG_IGN);
-	prctl(PR_SET_NAME, "zkfs-notifier");
 	umask(0);
-	if (chdir("/") < 0)
-		_exit(1);
 	while (serving) {
 		struct pollfd fds[2] = {
 			{.fd = child.socket, .events = POLLIN},
@@ -235,42 +210,13 @@ static _Noreturn void child_main(int socket)
 		if (fds[0].revents)
 			serving = serve_one(&child);
 	}
-	_exit(0);
 }
 
 /* ---- the daemon's side ---- */
 
-int notifier_start(struct notifier *notifier)
+int notifier_start(struct helper *notifier)
 {
-	int sockets[2];
-	int size = 4 * NOTIFIER_COMMAND_SIZE_MAX;
-
-	*notifier = (struct notifier){.fd = -1};
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets) < 0)
-		return -errno;
-	(void)setsockopt(sockets[0], SOL_SOCKET, SO_SNDBUF, &size, sizeof(size));
-	notifier->pid = fork();
-	if (notifier->pid == 0)
-		child_main(sockets[1]);
-	close(sockets[1]);
-	if (notifier->pid < 0) {
-		close(sockets[0]);
-		notifier->pid = 0;
-		return -errno;
-	}
-	notifier->fd = sockets[0];
-	return fcntl(notifier->fd, F_SETFL, O_NONBLOCK) < 0 ? -errno : 0;
-}
-
-void notifier_stop(struct notifier *notifier)
-{
-	if (notifier->fd >= 0)
-		close(notifier->fd);
-	notifier->fd = -1;
-	if (notifier->pid > 0)
-		while (waitpid(notifier->pid, NULL, 0) < 0 && errno == EINTR)
-			;
-	notifier->pid = 0;
+	return helper_start(notifier, "zkfs-notifier", serve);
 }
 
 static size_t put_name(char *packet, size_t at, const char *name)
@@ -288,7 +234,7 @@ static bool is_short(const char *name)
 	return !name || strlen(name) < PATH_MAX;
 }
 
-int notifier_send(struct notifier *notifier, const struct notifier_command *command)
+int notifier_send(struct helper *notifier, const struct notifier_command *command)
 {
 	static char packet[HEADER_SIZE + NOTIFIER_COMMAND_SIZE_MAX];
 	size_t size = HEADER_SIZE;
@@ -309,7 +255,7 @@ int notifier_send(struct notifier *notifier, const struct notifier_command *comm
 	return send(notifier->fd, packet, size, MSG_NOSIGNAL) == (ssize_t)size ? 0 : -EPIPE;
 }
 
-int notifier_receive(struct notifier *notifier, int *ret_result)
+int notifier_receive(struct helper *notifier, int *ret_result)
 {
 	int32_t result;
 	ssize_t size;

@@ -4,15 +4,13 @@
 #include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
-#include <sys/types.h>
+
+#include "fs/core/helper.h"
 
 /*
- * The notifier: a child process that does system calls on the mount, so that the
- * kernel raises the inotify events of changes that others made. It is no thread,
- * because a thread that waits for its own daemon when that is killed would keep
- * /dev/fuse open for ever, and every user of the mount in D state. It holds one
- * socket and (as root) a private clone of the mount, and ends when the socket
- * closes.
+ * The notifier: a helper that does system calls on the mount, so that the kernel
+ * raises the inotify events of changes that others made. As root, it holds a
+ * private clone of the mount.
  *
  * The notifier never touches another file system: see fs/events/reach.h.
  *
@@ -46,28 +44,16 @@ struct notifier_command {
 /* The four names of a command together; no system call takes longer ones. */
 enum { NOTIFIER_COMMAND_SIZE_MAX = 4 * PATH_MAX };
 
-struct notifier {
-	pid_t pid; /* 0: there is none */
-	int fd;    /* -1: there is none; one int32 (a negative errno or 0) comes back a command */
-};
-
-/*
- * Fork the notifier. Call it before there are threads, loops, or an open
- * /dev/fuse; the child closes everything but its socket. 0 or a negative errno.
- */
-int notifier_start(struct notifier *notifier);
-
-/* Close the socket and reap the child, which ends by itself. */
-void notifier_stop(struct notifier *notifier);
+int notifier_start(struct helper *notifier); /* as helper_start */
 
 /*
  * Send one command; the previous one must have been answered. -ENAMETOOLONG for
  * a name that no system call takes, another negative errno when the process is
  * gone.
  */
-int notifier_send(struct notifier *notifier, const struct notifier_command *command);
+int notifier_send(struct helper *notifier, const struct notifier_command *command);
 
 /* Receive a result (0 or a negative errno). 0, -EAGAIN (not yet) or -EPIPE (process is gone). */
-int notifier_receive(struct notifier *notifier, int *ret_result);
+int notifier_receive(struct helper *notifier, int *ret_result);
 
 #endif

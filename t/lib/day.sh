@@ -23,7 +23,7 @@ EOT
 . "$srcdir/t/lib/day-services.sh"
 
 # The pattern leaves out zkfs-backup and zkfs-generator, which systemd runs at any time.
-node_processes='zkfs|zkfsd|zkfs-notifier'
+node_processes='zkfs|zkfsd|zkfs-notifier|zkfs-inval'
 
 test_expect_success 'a node ignores SIGHUP' - <<\EOT
 	at zk2 "pgrep -x '$node_processes' && pkill -HUP -x '$node_processes'" >before &&

@@ -338,20 +338,25 @@ kill_mount () {
 	wait_for 10 "test -z \"\$(mount_pids $1)\""
 }
 
-# mount_pid NAME: zkfs itself, the one that has /dev/fuse open.
+# mount_pid NAME: zkfs itself, the one that keeps /dev/fuse open.
 mount_pid () {
 	for pid in $(mount_pids "$1")
 	do
 		case $(readlink /proc/"$pid"/fd/*) in
-		*/dev/fuse*) echo "$pid" ;;
+		*/dev/fuse*) grep -qsvx zkfs-inval /proc/"$pid"/comm && echo "$pid" || : ;;
 		esac
 	done
+}
+
+# helper_pid NAME HELPER: the mount's process of that name, zkfs-notifier or zkfs-inval.
+helper_pid () {
+	pgrep -x -P "$(mount_pid "$1")" "$2"
 }
 
 # hold_notifier NAME: the mount repeats no change of others in the kernel until notifier gets CONT,
 # with the end of the body at the latest.
 hold_notifier () {
-	notifier=$(mount_pids "$1" | grep -vx "$(mount_pid "$1")") &&
+	notifier=$(helper_pid "$1" zkfs-notifier) &&
 	test_when_finished "kill -s CONT $notifier" &&
 	silence "$notifier"
 }

@@ -27,7 +27,7 @@ static struct {
 	struct loop loop;
 	struct fs fs;
 	struct node *a, *b; /* two directories */
-	struct notifier notifier;
+	struct helper notifier;
 	msec_t now_ms;
 	uv_timer_cb on_timer; /* NULL: it isn't set */
 	uv_timer_t *timer;
@@ -49,7 +49,7 @@ static struct {
 	size_t asked_count, cached_count;
 } world;
 
-int notifier_send(struct notifier *notifier, const struct notifier_command *command)
+int notifier_send(struct helper *notifier, const struct notifier_command *command)
 {
 	assert_false(world.is_busy);
 	world.is_busy = true;
@@ -60,7 +60,7 @@ int notifier_send(struct notifier *notifier, const struct notifier_command *comm
 	return 0;
 }
 
-int notifier_receive(struct notifier *notifier, int *ret_result)
+int notifier_receive(struct helper *notifier, int *ret_result)
 {
 	if (!world.is_answered)
 		return -EAGAIN;
