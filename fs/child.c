@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libgen.h>
-#include <limits.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "fs/program.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/base/memory_limit.h"
@@ -86,13 +86,14 @@ int child_port_reserve(struct child_port *ret_port)
  */
 static char *find_beside(const char *name)
 {
-	char self[PATH_MAX];
-	ssize_t size = readlink("/proc/self/exe", self, sizeof(self) - 1);
-	char *path = NULL;
+	struct program self;
+	const char *slash;
 
-	if (size > 0) {
-		self[size] = '\0';
-		path = mem_printf("%.*s/%s", (int)(strrchr(self, '/') - self), self, name);
+	program_find(&self);
+	slash = strrchr(self.path, '/');
+	if (slash) {
+		char *path = mem_printf("%.*s/%s", (int)(slash - self.path), self.path, name);
+
 		if (access(path, R_OK) == 0)
 			return path;
 		free(path);
@@ -332,7 +333,7 @@ static void on_process_exit(uv_process_t *process, int64_t status, int signal)
 	messages_free(child->report_lines);
 	close_pipes(child);
 	uv_close((uv_handle_t *)process, loop_free_data);
-	child->callbacks->on_exit(child->data, how);
+	child->callbacks->on_exit(child->data, !signal && status == 0, how);
 }
 
 static void ignore_end(void *data, int error)

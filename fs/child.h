@@ -13,6 +13,23 @@
  *
  * With a zoo.cfg it gets the options that zkServer.sh would give it, from java.env and the other
  * files that zkEnv.sh reads.
+ *
+ * An upgrade or a downgrade replaces zkfsd and zkEnv.sh under a running mount. So from 1.2.0 on,
+ * every mount must work with those of every release, and t4218 tests that. The interface is:
+ *
+ *  1. The options and descriptors of replica/zkfsd/command_line.h, with -f, --log-level, --public
+ *     and --embedded. A mount must not pass a newer option, or need a newer line of --port-fd. A
+ *     server must not write another kind of line there, which a mount would take for its address.
+ *  2. The variables SERVER_JVMFLAGS, ZKFS_MOUNT_POINT, ZKFS_WORKDIR, ZKFS_RESTART and
+ *     ZKFS_MOUNT_MEMORY. New information goes into further variables, which either side may lack.
+ *  3. zkEnv.sh takes zoo_bin and zoo_name, defines find_log_dir, and may set ZOOPIDFILE.
+ *  4. Log lines are "DATE TIME LEVEL AREA: SENTENCE". SIGUSR1 and SIGUSR2 switch debug lines on and
+ *     off. SIGTERM ends the server with status 0.
+ *  5. The server is a direct child with --mount-fd in its arguments, by which zkServer.sh finds
+ *     it. An embedded server keeps its data in zkfs-1.
+ *  6. The server runs within the restrictions of the unit that zkfs-install 1.2.0 has written.
+ *
+ * If a release can't keep this, raise OLDEST_KEPT_MOUNT in scripts/after-upgrade.
  */
 struct child_process;
 
@@ -42,7 +59,7 @@ struct child_callbacks {
 	messages_line_fn *on_message; /* a line of its stdout or stderr */
 	messages_line_fn *on_report;  /* a line of --port-fd; see zkfsd/command_line.h */
 	/* The last call. how is a phrase such as "was killed by signal 9". The child is freed. */
-	void (*on_exit)(void *data, const char *how);
+	void (*on_exit)(void *data, bool is_clean, const char *how);
 };
 
 /* Declares the files that each start opens before the server has read its configuration. */

@@ -21,6 +21,7 @@ fs_libfs_a_SOURCES = \
 	%D%/mountpoint.c %D%/mountpoint.h \
 	%D%/ops.c %D%/ops.h \
 	%D%/past_ops.c %D%/past_ops.h \
+	%D%/program.c %D%/program.h \
 	%D%/refusal.c %D%/refusal.h \
 	%D%/replica.c %D%/replica.h \
 	%D%/report.c %D%/report.h \

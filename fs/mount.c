@@ -28,6 +28,7 @@
 #include "fs/mountpoint.h"
 #include "fs/names/dir.h"
 #include "fs/names/virtual.h"
+#include "fs/program.h"
 #include "fs/refusal.h"
 #include "fs/replica.h"
 #include "fs/secure.h"
@@ -76,6 +77,7 @@ struct mount {
 	struct refusal *refusal;
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
+	struct program program;
 	enum phase phase;
 	enum setup setup;
 	int status;
@@ -585,6 +587,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 {
 	const struct mount *mount = list_item(fs, struct mount, fs);
 
+	program_print_status(&mount->program, buf);
 	if (fs->root_is_missing || fs->root_is_link)
 		buf_append_text(buf, "root_missing yes\n");
 	stale_print_status(mount->stale, buf);
@@ -798,6 +801,7 @@ int mount_run(const struct mount_parts *parts)
 	int status;
 
 	mount->parts = parts;
+	program_find(&mount->program);
 	ASSERT(loop_init(&mount->loop) == 0);
 	status = secure_open(&mount->secure, parts->options, &why);
 	if (status == FS_EXIT_OK)

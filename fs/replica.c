@@ -154,7 +154,7 @@ static void on_report(void *data, const char *text)
 
 static void on_pause_over(uv_timer_t *timer);
 
-static void begin_pause(struct replica *replica)
+static void begin_pause(struct replica *replica, bool is_planned)
 {
 	bool was_steady =
 		replica->state == SERVING &&
@@ -165,12 +165,13 @@ static void begin_pause(struct replica *replica)
 	if (replica->pause_ms > REPLICA_PAUSE_MAX_MS)
 		replica->pause_ms = REPLICA_PAUSE_MAX_MS;
 	replica->state = PAUSED;
-	log_error("replica", "it %s; restarting it in %lld ms", replica->last_exit,
-		  (long long)replica->pause_ms);
+	log_say(is_planned ? LOG_LEVEL_INFO : LOG_LEVEL_ERROR, "replica",
+		"it %s; restarting it in %lld ms", replica->last_exit,
+		(long long)replica->pause_ms);
 	(void)uv_timer_start(&replica->timer, on_pause_over, (uint64_t)replica->pause_ms, 0);
 }
 
-static void on_child_exit(void *data, const char *how)
+static void on_child_exit(void *data, bool is_clean, const char *how)
 {
 	struct replica *replica = data;
 
@@ -180,7 +181,7 @@ static void on_child_exit(void *data, const char *how)
 	replica->last_exit = replica->complaint ? mem_printf("%s: %s", how, replica->complaint)
 						: mem_strdup(how);
 	if (replica->state == SERVING || replica->state == RESTARTING)
-		begin_pause(replica);
+		begin_pause(replica, is_clean && replica->state == SERVING);
 }
 
 static int start_child(struct replica *replica, struct error *ret_error)
@@ -219,7 +220,7 @@ static void on_pause_over(uv_timer_t *timer)
 	if (check_data(&replica->setup, &why) == 0 && start_child(replica, &why) == 0)
 		return;
 	set_text(&replica->complaint, why.text);
-	on_child_exit(replica, "did not start");
+	on_child_exit(replica, false, "did not start");
 }
 
 /* ---- the first start, and the end ---- */

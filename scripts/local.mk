@@ -42,9 +42,10 @@ generatordir = $(prefix)/lib/systemd/system-generators
 dist_generator_SCRIPTS = %D%/zkfs-generator
 
 # The Debian package is built from a release, too.
-EXTRA_DIST += %D%/package \
+EXTRA_DIST += %D%/package %D%/after-upgrade \
 	%D%/debian/control \
 	%D%/debian/copyright \
+	%D%/debian/needrestart/zkfs.conf \
 	%D%/debian/rules \
 	%D%/debian/source/format \
 	%D%/debian/zkfs.README.Debian \

@@ -31,7 +31,7 @@ test_expect_success 'the packages are built, and a Debian system with their depe
 	build_package &&
 	debootstrap --variant=minbase --include=systemd,procps,openssl bookworm "$image" >out &&
 	cp "$package" "$image/root" &&
-	add_old_package 1.0.0 && add_old_package 1.1.0 &&
+	add_old_package 1.0.0 && add_old_package 1.1.0 && add_old_package 1.2.0 &&
 	chroot "$image" apt-get -q -y --no-install-recommends satisfy \
 		"$(dpkg-deb -f "$package" Depends), $(dpkg-deb -f "$package" Recommends)" >out &&
 	mkdir cgroup && mount -t cgroup2 none cgroup &&

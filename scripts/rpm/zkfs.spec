@@ -37,6 +37,7 @@ zkcli is ZooKeeper's shell.
 %make_install
 ln -sfr %{buildroot}%{_bindir}/zkfs %{buildroot}%{_sbindir}/mount.zkfs
 install -D -m 0644 scripts/debian/zoo.cfg %{buildroot}%{_sysconfdir}/zkfs/zoo.cfg
+install -D scripts/after-upgrade %{buildroot}%{_datadir}/zkfs/after-upgrade
 install -d %{buildroot}%{_unitdir} %{buildroot}%{_sharedstatedir}/zkfs
 sed 's,/etc/default/,%{_sysconfdir}/sysconfig/,' scripts/debian/zkfs.zkfsd.service \
 	>%{buildroot}%{_unitdir}/zkfsd.service
@@ -49,11 +50,14 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 %post
 %systemd_post zkfsd.service zkfs-backup.timer
 
+%posttrans
+test "$1" -lt 2 || %{_datadir}/zkfs/after-upgrade
+
 %preun
 %systemd_preun zkfsd.service zkfs-backup.timer
 
 %postun
-%systemd_postun_with_restart zkfsd.service
+%systemd_postun zkfsd.service
 if test "$1" = 0
 then
 	# An installed node has protected its mount point against writes.

@@ -499,6 +499,8 @@ runs_installed_programs () {
 	test_equal "/usr/bin/zkfs /usr/bin/zkfsd" "$(paste -sd ' ' programs)"
 }
 
+. "$srcdir/t/lib/day-upgrade.sh"
+
 use_release 1.1.0
 
 for secure in '' --secure
