@@ -16,7 +16,7 @@ fs_libfs_a_SOURCES = \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/memory.c %D%/memory.h \
 	%D%/messages.c %D%/messages.h \
-	%D%/mount.c %D%/mount.h \
+	%D%/mount.c %D%/mount.h %D%/mount_impl.h %D%/mount_setup.c \
 	%D%/mount_flags.c %D%/mount_flags.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
 	%D%/ops.c %D%/ops.h \

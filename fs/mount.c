@@ -8,12 +8,9 @@
 #include <unistd.h>
 
 #include "fs/check.h"
-#include "fs/chroot.h"
-#include "fs/core/fs.h"
 #include "fs/core/inval.h"
 #include "fs/core/name.h"
 #include "fs/core/request.h"
-#include "fs/ending.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/failover.h"
@@ -25,21 +22,18 @@
 #include "fs/lock/lock.h"
 #include "fs/memory.h"
 #include "fs/mount_flags.h"
+#include "fs/mount_impl.h"
 #include "fs/mountpoint.h"
 #include "fs/names/dir.h"
 #include "fs/names/virtual.h"
-#include "fs/program.h"
 #include "fs/refusal.h"
 #include "fs/replica.h"
-#include "fs/secure.h"
 #include "fs/stale.h"
 #include "src/base/assert.h"
 #include "src/base/inherited.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
-#include "src/io/log_signals.h"
-#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 enum {
@@ -53,53 +47,11 @@ enum {
 	MOUNT_LAST_BATCH_MAX = 65536,
 };
 
-/* The server's side of the start: the root is looked for, and the watch is set. */
-enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
-
-enum phase {
-	PHASE_UNMOUNTED,
-	PHASE_READY,
-	PHASE_CLOSING, /* fs/ending.h */
-	PHASE_ENDED,
-};
-
-struct mount {
-	struct fs fs;
-	const struct mount_parts *parts;
-	struct loop loop;
-	struct zk_servers servers;
-	struct zk_servers own_server; /* a node reads from this one without a quorum */
-	struct stale *stale;          /* NULL without the option */
-	struct home *home;
-	struct failover *failover;
-	struct memory *memory;
-	struct herd *herd;
-	struct refusal *refusal;
-	struct check *check; /* NULL outside of tests */
-	struct secure secure;
-	struct program program;
-	enum phase phase;
-	enum setup setup;
-	int status;
-	struct fuse_buf fuse_buf;
-	uv_poll_t fuse_poll;
-	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
-	uv_timer_t deadline; /* for connecting */
-	struct ending ending;
-	uv_signal_t signals[3];
-	struct log_signals log_signals;
-	struct replica *replica; /* NULL where SOURCE is an ensemble */
-	bool has_fuse_poll;
-	session_id_t session_id; /* the client forgets it before it reports the expiry */
-	unsigned older_count;    /* how often the servers have come back with older data */
-};
-
 static void begin_closing(struct mount *mount);
 
 /* ---- failures ---- */
 
-/* End the mount, and free the sentence. Only the first failure is reported. */
-static void fail(struct mount *mount, int status, char *sentence)
+void mount_fail(struct mount *mount, int status, char *sentence)
 {
 	if (mount->phase < PHASE_CLOSING)
 		mount->status = report_failure(mount->parts->report, status, sentence);
@@ -119,7 +71,7 @@ static void on_attached(void *data)
 	if (mount->phase != PHASE_READY)
 		return;
 	if (mount_flags_apply(&mount->fs, &why) < 0) {
-		fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
+		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
 		return;
 	}
 	if (exposure)
@@ -172,7 +124,7 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 	take_requests(poll->data, MOUNT_BATCH_MAX);
 }
 
-static void do_mount(struct mount *mount)
+void mount_attach(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
 
@@ -183,8 +135,10 @@ static void do_mount(struct mount *mount)
 		if (mount->fs.fuse)
 			fuse_session_destroy(mount->fs.fuse);
 		mount->fs.fuse = NULL;
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("can't mount at %s: the kernel or fusermount3 refused it; mount as "
+		mount_fail(
+			mount, FS_EXIT_MOUNT,
+			mem_printf(
+				"can't mount at %s: the kernel or fusermount3 refused it; mount as "
 				"root (in a container: with /dev/fuse and CAP_SYS_ADMIN), or at a "
 				"directory of your own with fuse3 installed",
 				options->dir));
@@ -194,7 +148,7 @@ static void do_mount(struct mount *mount)
 	mount->fuse_fd_copy = mount_flags_keep_auto_unmount(&mount->fs);
 	if (!kernel_handshake(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
 							  fuse_session_fd(mount->fs.fuse)) != 0) {
-		fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
+		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
 		return;
 	}
 	mount->has_fuse_poll = true;
@@ -204,122 +158,7 @@ static void do_mount(struct mount *mount)
 	announce(mount);
 }
 
-/* ---- the server's side of the start ---- */
-
-static void finish_setup(struct mount *mount)
-{
-	mount->setup = SETUP_DONE;
-	if (mount->phase == PHASE_UNMOUNTED) {
-		znode_start_over(&mount->fs);
-		do_mount(mount);
-	} else if (!mount->fs.znodes.one_shot) { /* change_use_one_shot has compared */
-		change_compare_all(&mount->fs);
-	}
-}
-
-static void use_one_shot(struct mount *mount)
-{
-	change_use_one_shot(&mount->fs);
-	finish_setup(mount);
-}
-
-/* With bg or stale, a setup that has lost its server starts again with the next connection. */
-static bool is_setup_over(struct mount *mount, const struct zk_reply *reply)
-{
-	if ((mount->parts->options->retries_in_background || mount->stale) &&
-	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->is_stale))
-		mount->setup = SETUP_WAITING;
-	return mount->phase >= PHASE_CLOSING || mount->setup != SETUP_ASKING;
-}
-
-static void on_watch_set(const struct zk_reply *reply, void *data)
-{
-	struct mount *mount = data;
-
-	if (is_setup_over(mount, reply))
-		return;
-	mount->fs.znodes.watched = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK;
-	if (mount->fs.znodes.watched) {
-		finish_setup(mount);
-	} else if (mount->parts->options->watch == FS_WATCH_TREE) {
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("%s refuses a recursive watch (%s); mount with watch=nodes",
-				client_server(mount->fs.client), zk_code_name(reply->code)));
-	} else {
-		/* Servers before 3.6 close the connection; the session goes on. */
-		log_info("mount", "%s refuses a recursive watch (%s): watching by node",
-			 client_server(mount->fs.client), zk_code_name(reply->code));
-		use_one_shot(mount);
-	}
-}
-
-static void set_watch(struct mount *mount)
-{
-	struct zk_request request;
-	int err;
-
-	if (mount->parts->options->watch == FS_WATCH_NODES) {
-		use_one_shot(mount);
-		return;
-	}
-	zk_request_add_watch(&request, bytes_of_text(mount->fs.root_path),
-			     ZK_WATCH_PERSISTENT_RECURSIVE);
-	err = client_submit(mount->fs.client, &request, on_watch_set, mount, NULL);
-	if (err)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("can't set a watch on %s: %s", mount->fs.root_path,
-				strerror(-err)));
-}
-
-/* False if the mount has failed for what that server says of its root. */
-static bool accepts_root(struct mount *mount, const struct zk_reply *reply, const char *refusal,
-			 const char *server)
-{
-	const char *advice = zk_servers_chroot_advice(mount->fs.root_path);
-
-	if (refusal)
-		fail(mount, FS_EXIT_MOUNT, mem_strdup(refusal));
-	else if (reply->code == ZK_NONODE)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("the ensemble at %s has no znode %s; %s", server,
-				mount->fs.root_path,
-				advice ? advice : "create it first, or leave the chroot out"));
-	else if (reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("%s requires an authentication scheme that this mount does not use "
-				"(enforce.auth.schemes, SASL)",
-				server));
-	return mount->phase < PHASE_CLOSING;
-}
-
-static void on_root_answer(const struct zk_reply *reply, const char *refusal, void *data)
-{
-	struct mount *mount = data;
-
-	if (is_setup_over(mount, reply))
-		return;
-	if (reply->outcome != ZK_OUTCOME_REPLIED)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("the connection to %s was lost before the mount was ready",
-				client_server(mount->fs.client)));
-	else if (accepts_root(mount, reply, refusal, client_server(mount->fs.client)))
-		set_watch(mount);
-}
-
-static void ask_for_root(struct mount *mount, chroot_then_fn then)
-{
-	int err = chroot_check(&mount->fs, then, mount);
-
-	if (err)
-		fail(mount, FS_EXIT_MOUNT,
-		     mem_printf("can't ask for %s: %s", mount->fs.root_path, strerror(-err)));
-}
-
-static void prepare(struct mount *mount)
-{
-	mount->setup = SETUP_ASKING;
-	ask_for_root(mount, on_root_answer);
-}
+/* ---- the session ---- */
 
 static void on_lost(struct mount *mount)
 {
@@ -358,7 +197,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	if (mount->replica)
 		replica_forget_warning(mount->replica);
 	if (mount->setup == SETUP_WAITING && mount->phase < PHASE_CLOSING)
-		prepare(mount);
+		mount_set_up(mount);
 	znode_probe_limits(&mount->fs);
 	if (mount->phase == PHASE_UNMOUNTED)
 		return;
@@ -396,17 +235,7 @@ static void take_refusal(struct mount *mount, const struct client *client)
 			     : mem_printf("%s refuses the credentials of auth= or authfile=",
 					  client_server(client));
 
-	fail(mount, FS_EXIT_MOUNT, sentence);
-}
-
-static void on_stale_root(const struct zk_reply *reply, const char *refusal, void *data)
-{
-	struct mount *mount = data;
-
-	if (reply->is_stale && reply->outcome == ZK_OUTCOME_REPLIED &&
-	    accepts_root(mount, reply, refusal, client_server(client_standby(mount->fs.client))) &&
-	    mount->phase == PHASE_UNMOUNTED)
-		do_mount(mount);
+	mount_fail(mount, FS_EXIT_MOUNT, sentence);
 }
 
 /* At a start without a quorum, a server that serves reads is enough to mount. */
@@ -417,7 +246,7 @@ static void on_standby_state(void *data, enum zk_client_state state)
 	if (mount->setup == SETUP_DONE)
 		return;
 	if (state == ZK_CLIENT_CONNECTED)
-		ask_for_root(mount, on_stale_root);
+		mount_set_up_stale(mount);
 	else if (state == ZK_CLIENT_AUTH_FAILED)
 		take_refusal(mount, client_standby(mount->fs.client));
 }
@@ -563,9 +392,9 @@ static void on_connect_deadline(uv_timer_t *timer)
 	struct mount *mount = timer->data;
 
 	if (mount->parts->options->retries_in_background)
-		do_mount(mount);
+		mount_attach(mount);
 	else
-		fail(mount, FS_EXIT_MOUNT, explain_no_session(mount));
+		mount_fail(mount, FS_EXIT_MOUNT, explain_no_session(mount));
 }
 
 /* ---- the replica ---- */

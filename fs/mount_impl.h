@@ -1,0 +1,64 @@
+#ifndef FS_MOUNT_IMPL_H
+#define FS_MOUNT_IMPL_H
+
+/* What mount.c and mount_setup.c share. */
+
+#include "fs/core/fs.h"
+#include "fs/ending.h"
+#include "fs/mount.h"
+#include "fs/program.h"
+#include "fs/secure.h"
+#include "src/io/log_signals.h"
+
+/* The progress of mount_setup.c. */
+enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
+
+enum phase {
+	PHASE_UNMOUNTED,
+	PHASE_READY,
+	PHASE_CLOSING, /* fs/ending.h */
+	PHASE_ENDED,
+};
+
+struct mount {
+	struct fs fs;
+	const struct mount_parts *parts;
+	struct loop loop;
+	struct zk_servers servers;
+	struct zk_servers own_server; /* a node reads from this one without a quorum */
+	struct stale *stale;          /* NULL without the option */
+	struct home *home;
+	struct failover *failover;
+	struct memory *memory;
+	struct herd *herd;
+	struct refusal *refusal;
+	struct check *check; /* NULL outside of tests */
+	struct secure secure;
+	struct program program;
+	enum phase phase;
+	enum setup setup;
+	int status;
+	struct fuse_buf fuse_buf;
+	uv_poll_t fuse_poll;
+	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
+	uv_timer_t deadline; /* for connecting */
+	struct ending ending;
+	uv_signal_t signals[3];
+	struct log_signals log_signals;
+	struct replica *replica; /* NULL where SOURCE is an ensemble */
+	bool has_fuse_poll;
+	session_id_t session_id; /* the client forgets it before it reports the expiry */
+	unsigned older_count;    /* how often the servers have come back with older data */
+};
+
+/* End the mount, and free the sentence. Only the first failure is reported. */
+void mount_fail(struct mount *mount, int status, char *sentence);
+/* Mount the directory, and begin to take the kernel's requests. */
+void mount_attach(struct mount *mount);
+
+/* The first session is there: check the root, set the watch, and attach if that is still due. */
+void mount_set_up(struct mount *mount);
+/* A server without a quorum serves reads: check the root there, and attach. */
+void mount_set_up_stale(struct mount *mount);
+
+#endif
