@@ -37,7 +37,10 @@ struct memory {
 	bool has_warned;
 };
 
-/* A one-shot watch outlives its entry: a watched directory needs the events of all its files. */
+/*
+ * One-shot watches are counted separately. They stay set when their znodes leave the cache, because
+ * inotify must report the changes of every file in a watched directory.
+ */
 static size_t size_beside_cache(const struct fs *fs)
 {
 	return fs->nodes.size + fs->past->size + zk_client_watch_size(client_session(fs->client));
