@@ -27,7 +27,7 @@ still_uses_mount () {
 	users_of "$1" | test_cmp "$1.users" - &&
 	at "$1" 'kill -s USR1 "$(cat /run/application.pid)"' &&
 	wait_for 30 "at $1 'cd /zk/app-$1 && test -s open && test -e relative && test -e absolute'" &&
-	admin "zkcli -q create /app-$1/remote" &&
+	admin "zkcli -q create /app-$1/remote value" &&
 	wait_for 30 "grep 'CREATE .*/remote' $1.events"
 }
 
