@@ -209,10 +209,10 @@ EOT
 
 test_expect_success 'many remote changes of few files: who reads at each event ends with the last values' - <<\EOT
 	watch out -e close_write m2/burst &&
-	zk run <<-\EOF &&
+	zk run "$burst" <<-\EOF &&
 	for i in range(20):
 	    zk.create("/burst/n%06d" % i, b"")
-	for n in range(100):
+	for n in range(100)[-int(args[0]) // 10:]:
 	    for r in [zk.set_async("/burst/n%06d" % i, b"%d" % n) for i in range(20)]:
 	        r.get()
 	EOF
