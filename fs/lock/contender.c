@@ -14,12 +14,16 @@
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
 enum { RETRY_MS = 200 };
+
+/* A reader that has just got its lock needs about five round trips to try an upgrade and unlock. */
+enum { GRACE_ROUND_TRIPS = 10, GRACE_MIN_MS = 20, GRACE_MAX_MS = 2000 };
 
 static void abandon_early_list(struct contender *contender)
 {
@@ -35,10 +39,17 @@ static void abandon_verify(struct contender *contender)
 	contender->verify_id = 0;
 }
 
+static void free_timer(uv_handle_t *timer)
+{
+	free(timer);
+}
+
 void contender_free(struct contender *contender)
 {
 	abandon_early_list(contender);
 	list_remove(&contender->link);
+	if (contender->grace)
+		uv_close((uv_handle_t *)contender->grace, free_timer);
 	free(contender->lock);
 	free(contender->path);
 	free(contender->predecessor);
@@ -329,9 +340,32 @@ static void begin_waiting(struct contender *contender, struct bytes predecessor)
 	contender_act(contender);
 }
 
+static void on_grace_over(uv_timer_t *timer)
+{
+	struct contender *contender = timer->data;
+
+	if (contender->then)
+		contender_fail(contender, EWOULDBLOCK);
+}
+
+/* The time that the create and the first list have taken stands for a round trip. */
+static void begin_grace(struct contender *contender)
+{
+	struct loop *loop = contender->fs->loop;
+	msec_t trip_ms = loop_now_ms(loop) - contender->begun_ms;
+	msec_t grace_ms = number_min(GRACE_MIN_MS + GRACE_ROUND_TRIPS * trip_ms, GRACE_MAX_MS);
+
+	contender->grace = mem_alloc(sizeof(*contender->grace));
+	/* Both calls fail only for a closed handle or without a callback. */
+	(void)uv_timer_init(&loop->uv, contender->grace);
+	contender->grace->data = contender;
+	(void)uv_timer_start(contender->grace, on_grace_over, (uint64_t)grace_ms, 0);
+}
+
 static void take_list(struct contender *contender, const struct jute_strings *names)
 {
 	struct found found = find(contender, names);
+	bool is_first_upgrade = contender->beside && !found.is_behind_writer;
 
 	if (bytes_is_null(found.own)) {
 		/* The contender's znode was never made; or somebody has removed it. */
@@ -354,11 +388,13 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 		contender_end(contender);
 	} else if (bytes_is_null(found.before)) {
 		hold(contender);
-	} else if (!contender->may_wait) {
+	} else if (!contender->may_wait && !is_first_upgrade) {
 		contender_fail(contender, EWOULDBLOCK);
 	} else if (contender->beside && found.is_behind_writer) {
 		contender_fail(contender, EDEADLK);
 	} else {
+		if (!contender->may_wait && !contender->grace)
+			begin_grace(contender);
 		begin_waiting(contender, found.before);
 	}
 }
@@ -587,6 +623,7 @@ struct contender *contender_new(struct fs *fs, const struct contest *contest,
 	contender->lock = bytes_dup(contest->path);
 	contender->exclusive = contest->exclusive;
 	contender->may_wait = contest->may_wait;
+	contender->begun_ms = loop_now_ms(fs->loop);
 	if (contest->beside)
 		contender->beside = bytes_dup(zk_path_name(contender_path(contest->beside)));
 	contender->who = mem_strdup(contest->who);

@@ -27,6 +27,10 @@ struct zk_request;
  *	                | ^
  *	                v |
  *	              WAITING
+ *
+ * An upgrade that may not wait still gives the other readers a few round trips to leave. They may
+ * be upgrading too: each later one is refused at once because of the first, and then unlocks. If
+ * the first were refused as well, all of them could retry in step for ever.
  */
 struct contenders;
 struct contender;

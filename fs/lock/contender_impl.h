@@ -30,8 +30,10 @@ struct contender {
 	unsigned sharer_count; /* users beyond the first */
 	bool exclusive;
 	bool may_wait;
-	bool is_asking;   /* a request is in flight */
-	bool lists_early; /* so is the list that went out with the create */
+	msec_t begun_ms;   /* loop time */
+	uv_timer_t *grace; /* ends the wait of an upgrade that may not wait; or NULL */
+	bool is_asking;    /* a request is in flight */
+	bool lists_early;  /* so is the list that went out with the create */
 	uint64_t early_id;
 	bool is_uncertain;    /* the answer to the create was lost */
 	bool must_look_again; /* the predecessor ended while a request was in flight */
