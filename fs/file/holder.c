@@ -18,6 +18,7 @@ struct search {
 	const struct held_file *file;
 	int flags_mask;
 	unsigned descriptor_count;
+	bool lacks_inodes; /* an fdinfo was readable, but had no inode number */
 };
 
 /* Read the beginning of a file of /proc as a string. 0 or a negative errno. */
@@ -60,12 +61,13 @@ static bool is_ino(uint64_t shown, uint64_t ino)
 	return shown == ino || shown == (uint32_t)(ino ^ ino >> 32);
 }
 
-static enum finding look_at_fdinfo(const struct search *search, const char *text)
+static enum finding look_at_fdinfo(struct search *search, const char *text)
 {
 	const char *flags = strstr(text, "\nflags:");
 	const char *ino = strstr(text, "\nino:");
 	long differences;
 
+	search->lacks_inodes = flags && !ino;
 	if (!flags || !ino)
 		return FOUND_HIDDEN;
 	if (!is_ino(strtoull(ino + strlen("\nino:"), NULL, DECIMAL), search->file->ino))
@@ -117,7 +119,7 @@ static void close_output(struct holders *holders)
  * fdinfo stays open for the script's next redirection. It can't be read after its process has
  * ended, even if another process has the same id by then.
  */
-static bool is_output_of(struct holders *holders, const struct search *search, pid_t process)
+static bool is_output_of(struct holders *holders, struct search *search, pid_t process)
 {
 	char text[TEXT_SIZE] = "";
 	char path[64];
@@ -140,6 +142,7 @@ void holders_init(struct holders *holders)
 	struct search search = {.file = &no_file};
 
 	holders->can_tell = look_at_process(&search, getpid()) != FOUND_HIDDEN;
+	holders->lacks_inodes = search.lacks_inodes;
 	holders->output = -1;
 	holders->output_of = 0;
 	holders->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);

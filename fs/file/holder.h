@@ -26,9 +26,10 @@ struct held_file {
 enum { HOLDER_DESCRIPTORS_MAX = 16384 };
 
 struct holders {
-	bool can_tell; /* /proc names the files of descriptors at all */
-	int loadavg;   /* /proc/loadavg, which each open for writing reads; or -1 */
-	int output;    /* the fdinfo of the standard output of output_of; or -1 */
+	bool can_tell;     /* /proc names the files of descriptors at all */
+	bool lacks_inodes; /* it does not, because Linux is older than 5.14 */
+	int loadavg;       /* /proc/loadavg, which each open for writing reads; or -1 */
+	int output;        /* the fdinfo of the standard output of output_of; or -1 */
 	pid_t output_of;
 };
 

@@ -91,18 +91,25 @@ static bool needs_owner(const struct opening *opening)
 /* Say once that /proc does not tell what fs/file/opener.h and fs/file/holder.h need. */
 static void check_writer(struct fs *fs, pid_t thread, pid_t process)
 {
+	const char *advice = "see CONTAINERS in zkfsd-operations(7)";
+
 	if (fs->callers_fault)
 		return;
-	if (thread == 0)
+	if (thread == 0) {
 		fs->callers_fault = "hidden: a writer is outside of the mount's pid namespace";
-	else if (process == 0)
+	} else if (process == 0) {
 		fs->callers_fault = "hidden: /proc does not show a writer";
-	else if (!fs->files->holders.can_tell)
+	} else if (fs->files->holders.lacks_inodes) {
+		fs->callers_fault =
+			"hidden: Linux before 5.14 does not show which files a writer has open";
+		advice = "an empty file is committed just after its close; see WRITING in "
+			 "zkfs-semantics(7)";
+	} else if (!fs->files->holders.can_tell) {
 		fs->callers_fault = "hidden: /proc does not show which files a writer has open";
-	else
+	} else {
 		return;
-	log_warn("mount", "callers are %s; see CONTAINERS in zkfsd-operations(7)",
-		 fs->callers_fault);
+	}
+	log_warn("mount", "callers are %s; %s", fs->callers_fault, advice);
 }
 
 /* Reading the status of a thread would add half to the time of a cached open. */
