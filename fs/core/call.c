@@ -23,9 +23,22 @@ static enum system_call stat_with(unsigned long flags)
 	return flags & AT_EMPTY_PATH ? CALL_ONCE : CALL_STAT;
 }
 
+static enum system_call open_with(unsigned long flags)
+{
+	return flags & O_CREAT ? CALL_CREATE : CALL_UNKNOWN;
+}
+
 static enum system_call classify(long number, const unsigned long arguments[ARGUMENT_COUNT])
 {
 	switch (number) {
+#ifdef SYS_open
+	case SYS_creat:
+		return CALL_CREATE;
+	case SYS_open:
+		return open_with(arguments[1]);
+#endif
+	case SYS_openat:
+		return open_with(arguments[2]);
 #ifdef SYS_fstat
 	case SYS_fstat:
 #endif

@@ -106,8 +106,10 @@ static void on_other(void *data, int32_t code, int error, struct znode *znode)
 	struct opening *opening = data;
 	struct fs *fs = opening->fs;
 
-	if (code != ZK_OK) {
-		opening_refuse(opening, error);
+	if (code == ZK_NONODE && ++opening->tries <= OPENING_TRIES_MAX) {
+		open_missing(opening); /* it was there for a moment only */
+	} else if (code != ZK_OK) {
+		opening_refuse(opening, code == ZK_NONODE ? ESTALE : error);
 	} else if (znode_is_shown_as_dir(fs, znode)) {
 		opening_refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
 	} else if (node_shows_link(fs, znode)) {

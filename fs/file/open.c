@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/core/call.h"
 #include "fs/core/inval.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
@@ -239,6 +240,52 @@ static bool may_reach(const struct opening *opening)
 	return true;
 }
 
+/* Open an empty file that has no name, as if it had been removed right after this open(2). */
+static void open_as_removed(struct opening *opening)
+{
+	struct fs *fs = opening->fs;
+	struct node *removed = opening->node;
+
+	opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(removed->path));
+	node_hold(opening->node);
+	file_of(fs, opening->node)->gone = true;
+	removed->is_replaced = true;
+	node_drop(fs, removed);
+	value_drop(opening->value);
+	opening->value = value_new(bytes_of("", 0), &opening->node->stat);
+	opening_answer(opening, opening->flags);
+}
+
+static void open_lost_again(struct opening *opening);
+
+static void on_delay(struct request *request, const struct zk_reply *reply, void *data)
+{
+	open_lost_again(data);
+}
+
+/*
+ * The kernel's only retry has found a file, and that is gone too. An OPEN can't create one, but
+ * O_CREAT must not fail. A caller that can't read the old value need not be asked for that flag.
+ */
+static void open_lost_again(struct opening *opening)
+{
+	struct request *request = opening->request;
+	bool reads = (opening->flags & O_ACCMODE) != O_WRONLY && !(opening->flags & O_TRUNC);
+	enum system_call call = reads ? call_of_thread(opening->thread) : CALL_CREATE;
+	struct zk_request delay;
+
+	if (call == CALL_CREATE) {
+		open_as_removed(opening);
+	} else if (call == CALL_PENDING && !request->answered &&
+		   loop_now_ms(opening->fs->loop) - request->begun_ms < THREAD_DELAY_MS) {
+		/* A round trip gives the thread time to fall asleep. */
+		zk_request_exists(&delay, bytes_of_text(opening->node->path), false);
+		request_submit(request, &delay, on_delay, opening);
+	} else {
+		opening_refuse(opening, ENOENT);
+	}
+}
+
 static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct opening *opening = data;
@@ -246,6 +293,10 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 
 	if (code == ZK_NONODE && opening->retry == RETRY_PERHAPS) {
 		opening_ask_for_retry(opening);
+		return;
+	}
+	if (code == ZK_NONODE && opening->retry == RETRY_FOUND) {
+		open_lost_again(opening);
 		return;
 	}
 	if (!opening->credentials)
@@ -297,13 +348,11 @@ static bool opens_remains(struct opening *opening)
  */
 static void open_gone(struct opening *opening)
 {
-	enum { TRIES_MAX = 100 };
-
 	if (opens_remains(opening))
 		return;
 	if (opening->retry == RETRY_NONE || needs_owner(opening))
 		opening_ask_for_retry(opening);
-	else if (++opening->tries > TRIES_MAX)
+	else if (++opening->tries > OPENING_TRIES_MAX)
 		opening_refuse(opening, ESTALE);
 	else
 		znode_get(opening->fs, bytes_of_text(opening->node->path), ZNODE_DATA,
@@ -326,23 +375,32 @@ static void on_renewed(void *data, int error, struct value *value)
 static void on_opened(void *data, int error)
 {
 	struct opening *opening = data;
+	/* An OPEN does not show O_CREAT, so only the kernel's retry may end with ENOENT. */
+	bool is_gone = !opening->dir && (error == ESTALE || error == ENOENT);
 
 	if (!error && opening->mode.ttl_ms)
 		ttl_renew(opening->request, opening->node, opening->mode.ttl_ms, on_renewed,
 			  opening);
 	else if (!error)
 		opening_answer(opening, opening->flags);
-	else if (error == ESTALE && !opening->dir && opening->node->kind == NODE_FILE)
+	else if (is_gone && opening->node->kind == NODE_FILE)
 		open_gone(opening);
+	else if (is_gone && opening->retry < RETRY_OF_OPEN)
+		opening_ask_for_retry(opening);
 	else if (!creates_after_all(opening, error))
 		opening_refuse(opening, error);
 }
 
 /* Whether the znode is still that of the node. ESTALE makes the kernel look the name up again. */
-static int check_identity(const struct node *node, const struct znode *znode)
+static int check_identity(const struct opening *opening, const struct znode *znode)
 {
+	const struct node *node = opening->node;
 	bool is_null = (znode->known & ZNODE_DATA) && znode->value->is_null;
 
+	/* A writer creates .data again if it was removed after the lookup of the retry. */
+	if (node->kind == NODE_DATA && opening->retry >= RETRY_OF_OPEN &&
+	    opening_is_writing(opening))
+		return 0;
 	if (node->kind == NODE_DATA)
 		return is_null ? ENOENT : 0;
 	if (node->is_former || (node->czxid && node->czxid != znode->stat.czxid))
@@ -364,7 +422,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 	struct opening *opening = data;
 
 	if (code == ZK_OK)
-		error = check_identity(opening->node, znode);
+		error = check_identity(opening, znode);
 	if (code == ZK_OK && !error && !mode_permits(opening, znode))
 		error = EACCES;
 	if (code == ZK_OK && !error && (znode->known & ZNODE_DATA))

@@ -3,6 +3,8 @@
 
 #include "fs/file/handle.h"
 
+enum { OPENING_TRIES_MAX = 100 };
+
 /* An open, create or mknod that has not been answered yet. */
 struct opening {
 	struct fs *fs;

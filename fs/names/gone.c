@@ -8,9 +8,6 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
-/* A thread is taken to fall asleep, or to make its next request, within this time. */
-enum { THREAD_DELAY_MS = 1000 };
-
 /*
  * One try can send two LOOKUPs, because the kernel ignores the error of the one that revalidates a
  * cached name. So a thread holds an inode after two refusals, and other requests count twice.
@@ -119,12 +116,26 @@ static enum retry retry_of_caller(const struct request *request)
 	return retry_of(&request->fs->retries, request->caller.thread, now_ms(request));
 }
 
+static void retry_getattr(struct request *request, enum system_call call)
+{
+	retry_begin(&request->fs->retries, request->caller.thread,
+		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, now_ms(request));
+	request_reply_error(request, ESTALE);
+}
+
 static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct probe *probe = data;
 	struct request *request = probe->request;
 	struct fs *fs = request->fs;
 
+	/* The kernel's retry is used up, and the OPEN that follows can do without the file. */
+	if (code == ZK_NONODE && probe->call != CALL_STAT &&
+	    retry_of_caller(request) == RETRY_FOUND) {
+		request_reply_attr(request, probe->node);
+		probe_end(probe);
+		return;
+	}
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
 	if (code == ZK_NONODE && probe->call != CALL_STAT &&
 	    retry_of_caller(request) < RETRY_OF_OPEN)
@@ -132,7 +143,9 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	if (code == ZK_OK && (znode_is_shown_as_dir(fs, znode) ||
 			      probe->node->is_link != node_shows_link(fs, znode)))
 		error = ESTALE;
-	if (error) {
+	if (error == ESTALE && probe->call == CALL_CREATE) {
+		retry_getattr(request, probe->call);
+	} else if (error) {
 		retry_end(&fs->retries, request->caller.thread);
 		request_reply_error(request, error);
 	} else {
@@ -151,8 +164,7 @@ static void stat_closed_file(struct request *request, struct node *node, enum sy
 			    on_replacement);
 		return;
 	}
-	retry_begin(&request->fs->retries, request->caller.thread, RETRY_PERHAPS, now_ms(request));
-	request_reply_error(request, ESTALE);
+	retry_getattr(request, call);
 }
 
 /* ---- GETATTR ---- */

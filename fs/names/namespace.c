@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "fs/core/birth.h"
+#include "fs/core/call.h"
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
@@ -150,6 +151,14 @@ static void note_found(struct fs *fs, pid_t thread)
 		retry_begin(&fs->retries, thread, RETRY_FOUND, now_ms);
 }
 
+/* With O_CREAT the retry goes on, and a second lookup may find a new file. */
+static void note_missing(struct fs *fs, pid_t thread)
+{
+	if (retry_of(&fs->retries, thread, loop_now_ms(fs->loop)) < RETRY_OF_OPEN ||
+	    call_of_thread(thread) != CALL_CREATE)
+		retry_end(&fs->retries, thread);
+}
+
 /* Whether the kernel has checked the mode of a directory that has been replaced since. */
 static bool has_passed_other_dir(const struct op *op)
 {
@@ -170,7 +179,7 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 	if (!error && has_passed_other_dir(op))
 		error = ESTALE;
 	if (error && !unborn)
-		retry_end(&op->fs->retries, op->request->caller.thread);
+		note_missing(op->fs, op->request->caller.thread);
 	if (!error && !node_shows_dir(op->fs, znode))
 		note_found(op->fs, op->request->caller.thread);
 	if (unborn && error && !op->mode.ephemeral)

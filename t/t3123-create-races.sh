@@ -1,0 +1,88 @@
+#!/bin/sh
+test_description='open(2) with O_CREAT succeeds while another client removes the file'
+. "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_on_both_servers
+test_skip_file_without FUSE,KAZOO
+
+# race MOUNT NAME FLAGS...: prints the errors of opens with each of the FLAGS, while another client
+# creates and removes the file. An open without O_CREAT must read the value.
+race () {
+	zk run "$@" <<-\EOF
+	import collections, contextlib, errno, os, threading
+	from kazoo.exceptions import KazooException
+	mount, name, *all_flags = args
+	done = threading.Event()
+	def churn():
+	    while not done.is_set():
+	        if name == ".data":
+	            results = zk.set_async("/d", b"value"), zk.set_async("/d", None)
+	        else:
+	            results = zk.create_async("/d/f", b"value"), zk.delete_async("/d/f")
+	        for result in results:
+	            with contextlib.suppress(KazooException):
+	                result.get()
+	if os.fork() == 0:
+	    errors = collections.Counter()
+	    for text in all_flags:
+	        flags = sum(getattr(os, "O_" + flag) for flag in text.split("|"))
+	        for _ in range(int(os.environ.get("OPENS", 1500))):
+	            try:
+	                file = os.open(f"{mount}/d/{name}", flags)
+	            except OSError as error:
+	                errors[text, errno.errorcode[error.errno]] += 1
+	                continue
+	            with contextlib.suppress(OSError):  # the file may be gone by now
+	                if not flags & os.O_CREAT and os.read(file, 9) != b"value":
+	                    errors[text, "EMPTY"] += 1
+	            with contextlib.suppress(OSError):
+	                os.close(file)
+	    for (text, error), count in errors.items():
+	        print(text, error, count, flush=True)
+	    os._exit(0)
+	threading.Thread(target=churn, daemon=True).start()
+	status = os.wait()[1]
+	done.set()
+	assert status == 0
+	EOF
+}
+
+test_expect_success 'a server' '
+	start_server && zk create /d && zk create /d/other
+'
+
+for options in rw posix ephemeral,watch=nodes
+do
+	test_expect_success "$options: no open with O_CREAT fails with ENOENT" - <<\EOT
+	mount_for_now m $options &&
+	race m f 'WRONLY|CREAT|TRUNC' 'WRONLY|CREAT|APPEND' 'RDWR|CREAT' 'RDONLY|CREAT' \
+		'WRONLY|CREAT|EXCL' >errors &&
+	cat errors && ! grep -v -e 'EXCL EEXIST' -e ESTALE errors
+EOT
+done
+
+test_expect_success 'nor does one of .data' '
+	mount_zkfs m posix &&
+	race m .data "WRONLY|CREAT|TRUNC" "RDWR|CREAT" >errors &&
+	cat errors && ! grep -v ESTALE errors
+'
+
+test_expect_success 'without O_CREAT, an open reads the value or fails' '
+	zk run <<-\EOF &&
+	import contextlib
+	with contextlib.suppress(Exception):
+	    zk.delete("/d/f")
+	EOF
+	sync m && race m f RDONLY RDWR >errors &&
+	cat errors && test_grep ENOENT errors && ! grep EMPTY errors
+'
+
+test_expect_success 'O_CREAT fails with ENOENT if the directory is gone' '
+	mkdir m/gone && echo old >m/gone/f && hold_notifier m &&
+	(
+		cd m/gone && zk delete /gone/f && zk delete /gone && sync "$TEST_WORK/m" &&
+		test_fails_with "No such file" tee f </dev/null &&
+		test_fails_with "No such file" tee "$TEST_WORK/m/gone/f" </dev/null
+	)
+'
+
+test_done
