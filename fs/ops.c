@@ -20,12 +20,14 @@
 #include "fs/names/attr.h"
 #include "fs/names/dir.h"
 #include "fs/names/link.h"
+#include "fs/names/link_copy.h"
 #include "fs/names/namespace.h"
 #include "fs/names/statfs.h"
 #include "fs/names/virtual.h"
 #include "fs/names/xattr.h"
 #include "fs/past/past.h"
 #include "src/base/lock_ioctl.h"
+#include "src/base/log.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {
@@ -192,9 +194,32 @@ static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
 		link_read(request_begin(fs_of(fuse), fuse), node);
 }
 
+/* False: answered. */
+static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid)
+{
+	struct fs *fs = fs_of(fuse);
+
+	if (fs->options->link_copies && !past_owns(nodeid))
+		return true;
+	if (!fs->options->link_copies && !fs->warned_of_link)
+		log_warn("mount", "a hard link was refused; with the option link=copy, link(2) "
+				  "copies the file: see HARD LINKS in zkfs-semantics(7)");
+	fs->warned_of_link = true;
+	refuse(fuse, EPERM);
+	return false;
+}
+
 static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, const char *to_name)
 {
-	refuse(fuse, EPERM);
+	struct node *source = may_link(fuse, nodeid) ? node_or_refuse(fuse, nodeid) : NULL;
+	struct node *to_dir = source ? node_or_refuse(fuse, to_parent) : NULL;
+	struct request *request;
+
+	if (!to_dir || !may_write(fuse))
+		return;
+	request = begin_in_dir(fuse, to_dir);
+	request_locks_inode(request, source);
+	link_copy(request, source, to_dir, to_name);
 }
 
 /* ---- attributes ---- */

@@ -31,7 +31,8 @@ DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 LINT_PACKAGES="clang clang-format clang-tidy flake8 shellcheck mandoc"
 # For the tests of the package and of other programs in scripts/test --all.
 # shellcheck disable=SC2034 # scripts/test reads it
-ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox haproxy nginx redis-server"
+ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox haproxy nginx redis-server
+	openssh-server"
 # For libFuzzer in scripts/test --explore; llvm puts function names into its reports.
 # shellcheck disable=SC2034 # scripts/test reads it
 FUZZ_PACKAGES="clang libclang-rt-dev llvm"

@@ -111,6 +111,8 @@ test_expect_success 'usage errors: status 1, and a sentence that names what is w
 	refused 1 timeout "$builddir/zkfs" -o timeout=0 "$server_addr" d &&
 	refused 1 acl "$builddir/zkfs" -o acl=everybody "$server_addr" d &&
 	refused 1 watch "$builddir/zkfs" -o watch=maybe "$server_addr" d &&
+	refused 1 link=copy "$builddir/zkfs" -o link=hard "$server_addr" d &&
+	refused 1 link=copy "$builddir/zkfs" -o link "$server_addr" d &&
 	refused 1 99999 "$builddir/zkfs" 127.0.0.1:99999 d &&
 	test_status 1 "$builddir/zkfs" 2>err &&
 	test_status 1 "$builddir/zkfs" "$server_addr" 2>err &&

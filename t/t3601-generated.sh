@@ -23,12 +23,13 @@ test_expect_success 'the seeds with an ensemble, nodes or an embedded server pas
 test_expect_success 'those seeds have run every kind of step' '
 	awk "/^step/ { sum[\$2] += \$3 } END { for (name in sum) print name, sum[name] }" counts >sums &&
 	test_grep "^call: [1-9]" sums &&
-	! grep " 0$" sums
+	! grep " 0$" sums &&
+	test_grep "^difference copied link: [1-9]" counts
 '
 
 test_with_recent_apache
 test_expect_success APACHE "the seeds with Apache's server pass" '
-	generate 3 5 9
+	generate 3 5 9 19
 '
 
 test_done

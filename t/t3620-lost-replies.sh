@@ -57,7 +57,7 @@ EOF
 test_expect_success 'a mount behind a relay' '
 	start_server server maxSessionTimeout=60000 &&
 	zk create /f 1 &&
-	mount_by_relay m timeout=30,noinotify "$server_port"
+	mount_by_relay m timeout=30,noinotify,link=copy "$server_port"
 '
 
 test_expect_success XATTR 'a lock whose reply was lost has the right fencing token' - <<\EOT
@@ -134,6 +134,18 @@ test_expect_success 'an append under a lock is applied once, and the lock surviv
 	flock -n 8 && echo B | dd conv=fsync >&8 &&
 	test_equal 'A B' "$(zk get /fenced | xargs)"
 EOT
+
+test_expect_success 'a link whose reply was lost does not fail because of its own copy' '
+	lose_reply "ln m/f m/linked" &&
+	reconnect &&
+	if test "$TEST_SERVER" = apache
+	then
+		ends_unknown /linked
+	else
+		wait "$caller"
+	fi &&
+	test_equal B "$(cat m/linked)"
+'
 
 test_expect_success 'a fatal signal ends the wait at once, and the log says what is unknown' '
 	lose_reply "mkdir m/killed" &&

@@ -91,6 +91,34 @@ bool attrs_add_readers(const struct attrs *from, const struct attrs *to)
 	return !group_reads && ((to->mode & 0040) || (to->uid != from->uid && to->uid != 0));
 }
 
+static bool lets_all_enter(const struct attrs *dir)
+{
+	return (dir->mode & 0011) == 0011;
+}
+
+/* The owner of a directory can give itself any permission. */
+bool attrs_enter_within(const struct attrs *dir, const struct attrs *other)
+{
+	mode_t entering = dir->mode & 0011;
+
+	if (lets_all_enter(other))
+		return true;
+	if (dir->uid != other->uid && dir->uid != 0)
+		return false;
+	return !entering || (dir->gid == other->gid && !(entering & ~other->mode));
+}
+
+bool attrs_confine(struct attrs *file, const struct attrs *dir, uid_t insider)
+{
+	/* The owner of a file is taken for a member of its group. */
+	bool group_enters = (dir->mode & 0010) && dir->gid == file->gid;
+
+	if (lets_all_enter(dir))
+		return true;
+	file->mode &= group_enters ? ~(mode_t)0007 : ~(mode_t)0077;
+	return group_enters || file->uid == 0 || file->uid == dir->uid || file->uid == insider;
+}
+
 /* ---- mtimes ---- */
 
 void attrs_stamp(struct attrs *attrs, const struct zk_stat *stat, bool is_dir)

@@ -28,6 +28,15 @@ mode_t attrs_without_setuid(mode_t mode);
 /* Whether more users can read under to than under from. Both are results of attrs_shown. */
 bool attrs_add_readers(const struct attrs *from, const struct attrs *to);
 
+/* Whether everybody who may enter the directory dir may also enter other. Both are shown ones. */
+bool attrs_enter_within(const struct attrs *dir, const struct attrs *other);
+
+/*
+ * Remove from a file's mode the classes of users that the directory dir may keep out. False: it
+ * may keep out the file's owner, whom no mode restricts. The user insider is known to get in.
+ */
+bool attrs_confine(struct attrs *file, const struct attrs *dir, uid_t insider);
+
 /* ---- mtimes ---- */
 
 /*

@@ -135,6 +135,7 @@
  *	birth        the ACL and the attributes of a new znode
  *	credentials  checks modes where the kernel can't
  *	link         readlink
+ *	link_copy    link(2), with the option link=copy
  *	statfs       df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams
@@ -272,6 +273,7 @@ struct fs {
 	msec_t stop_ms;    /* since when */
 	bool closing;      /* the mount accepts no more writes or locks */
 	bool warned_of_chmod;      /* that it has no effect without the option posix */
+	bool warned_of_link;       /* that it fails without the option link=copy */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
 	struct {

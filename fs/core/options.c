@@ -59,6 +59,7 @@ static const char usage[] =
 	"  dmode=OCTAL            mode of directories that have none (default 0755)\n"
 	"  acl=ACL                ACL of new znodes (default world:anyone:cdrwa;\n"
 	"                         with posix, the ACL of the directory)\n"
+	"  link=copy              let link(2) copy the file, instead of failing\n"
 	"  ephemeral              create files as ephemeral znodes\n"
 	"  emptydir               show empty znodes without children as directories\n"
 	"  sync, async            commit each write, or commit on close (default)\n"
@@ -393,6 +394,12 @@ static bool set_onexpire(struct fs_options *options, const char *value)
 	return true;
 }
 
+static bool set_link(struct fs_options *options, const char *value)
+{
+	options->link_copies = value && strcmp(value, "copy") == 0;
+	return options->link_copies;
+}
+
 static bool add_auth(struct fs_options *options, const char *text)
 {
 	const char *colon = text ? strchr(text, ':') : NULL;
@@ -451,6 +458,7 @@ static const struct mount_option {
 	{"history.retain", "history.retain=0, or a number with ms, s, m, h or d",
 	 set_history_retain},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
+	{"link", "link=copy", set_link},
 	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
 	{"debug", "debug, without a value", set_debug},
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},

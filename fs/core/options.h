@@ -33,6 +33,7 @@ struct fs_options {
 	bool ephemeral;
 	bool emptydir; /* znodes that are empty, as programs make directories, are shown as such */
 	bool posix;    /* modes, owners, times and symbolic links are stored: fs/core/attrs.h */
+	bool link_copies; /* link=copy: fs/names/link_copy.h */
 	bool sync;
 	bool read_only;
 	int32_t commit_ms; /* 0: only O_APPEND handles are committed when idle */

@@ -23,8 +23,8 @@
  *
  * While it is unanswered, a request counts in the nodes whose kernel lock its
  * caller holds, so that the notifier passes those over (fs/events/inject.h):
- *   request_locks_dir    lookup, readdir, create, mknod, mkdir, unlink, rmdir, rename
- *   request_locks_inode  write, fsync, setattr, fallocate
+ *   request_locks_dir    lookup, readdir, create, mknod, mkdir, link, unlink, rmdir, rename
+ *   request_locks_inode  write, fsync, setattr, fallocate, link
  *
  * Life cycle: request_begin, any number of request_submit (each keeps it alive
  * until its continuation has returned), one request_reply_*; it is freed when

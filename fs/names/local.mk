@@ -6,6 +6,7 @@ fs_libfs_a_SOURCES += \
 	%D%/edit_warn.c %D%/edit_warn.h \
 	%D%/gone.c %D%/gone.h \
 	%D%/link.c %D%/link.h \
+	%D%/link_copy.c %D%/link_copy.h \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \
 	%D%/rename_tree.c \

@@ -100,7 +100,7 @@ class Calls:
         os.symlink(target, self.resolve(path))
 
     def link(self, source, target):
-        os.link(self.resolve(source), self.resolve(target))
+        os.link(self.resolve(source), self.resolve(target), follow_symlinks=False)
 
     def rename(self, source, target, how):
         checked(libc.renameat2(AT_FDCWD, self.resolve(source).encode(),

@@ -56,7 +56,10 @@ DIFFERENCES = {
     "link by setACL": "a path through it fails with ENOTDIR until the link itself is accessed",
     "kept attributes": "A mount that has a private file or directory in its cache keeps its mode "
                        "and owner",
-    "hard links": "Creating hard links, FIFOs, devices or sockets fails with EPERM",
+    "hard links": "Without the option, link fails with EPERM",
+    "copied link": "a later write changes only one name",
+    "confined copy": "If a directory above the source keeps users out, the copy's mode does too, "
+                     "or the call fails with EACCES",
     "special files": "FIFOs, devices or sockets fails with EPERM",
     "no links": "symlink fails with EPERM, and RENAME_EXCHANGE with EINVAL",
     "no attributes": "A mount without the option stores no attributes.",

@@ -4,7 +4,7 @@ import os
 from differences import allow
 from expect import expect, expect_among, require
 from held import BROKEN, EXPIRED, REMOVED, RENAMED, REPLACED
-from trees import DIR, FILE, Entry, is_within
+from trees import DIR, ENTER, FILE, READ, USERS, Entry, ancestors_of, is_within, read_entry
 
 READS = {"stat", "read", "sendfile", "list", "readlink", "watch", "open"}
 # Calls that only an owner may make, each with the stat that shows the kernel a new owner.
@@ -52,16 +52,56 @@ def paths_of(call):
 
 def refusal_of(world, call):
     """The error for a call that the mount does not support."""
-    if call[0] == "link" and allow("hard links") or call[0] == "mkfifo" and allow("special files"):
+    if call[0] == "link" and not world.setup.link_copies and allow("hard links"):
+        return "EPERM"
+    if call[0] == "mkfifo" and allow("special files"):
         return "EPERM"
     if not world.setup.is_posix and (call[0] == "symlink" or call[-1] == "exchange"):
         return allow("no links") and ("EPERM" if call[0] == "symlink" else "EINVAL")
     return None
 
 
-def has_lock_within(world, path):
+def real_path(world, path):
+    """Follows the symbolic links among its directories."""
     directory, name = os.path.split(world.local.top + path)
-    path = f"{os.path.realpath(directory)}/{name}".removeprefix(world.local.top)
+    return f"{os.path.realpath(directory)}/{name}".removeprefix(world.local.top)
+
+
+def is_guarded(world, path):
+    return any(world.tree[above].mode & 0o11 != 0o11 for above in ancestors_of(path))
+
+
+def readers_of(world, path, entry):
+    return {user for user in USERS if (user == entry.uid or entry.permits(user, READ))
+            and all(world.tree[above].permits(user, ENTER) for above in ancestors_of(path))}
+
+
+def compare_link(world, user, call, paths, actual):
+    """The local file system makes a hard link, which is then replaced by a copy."""
+    if expected := user.twin.call(*call):
+        expect_same(actual, expected, "link")
+        return actual
+    source, target = (real_path(world, path) for path in paths)
+    entry = read_entry(world.local.top + target)
+    world.local.remove(target)
+    if is_guarded(world, source) and actual == "EACCES" and allow("confined copy"):
+        return actual
+    expect_same(actual, None, "link")
+    if is_guarded(world, source) and allow("confined copy"):
+        mode = user.mount.inspector.must("stat", user.mount.prefix + target).mode
+        expect_among(mode, [entry.mode & ~bits for bits in (0, 0o7, 0o77)], "a copy's mode narrows")
+        copy = entry._replace(mode=mode)
+        # The manual takes the owner of a file for a member of its group.
+        gained = readers_of(world, target, copy) - readers_of(world, source, entry) - {entry.uid}
+        expect(not gained, "a copy has no more readers than its source", gained)
+        entry = copy
+    world.local.put(target, allow("copied link") and entry)
+    world.note_change(user.mount)
+    return actual
+
+
+def has_lock_within(world, path):
+    path = real_path(world, path)
     return any(held.lock and is_within(held.lock, world.setup.top + path)
                for held in world.held.values())
 
@@ -91,6 +131,8 @@ def call_by_path(world, who, call, perform=None):
     elif actual == "EBUSY" and verb in ("unlink", "rename") and allow("locked"):
         expect(any(path and has_lock_within(world, path) for path in paths),
                "only a lock causes EBUSY", call)
+    elif verb == "link":
+        actual = compare_link(world, user, call, paths, actual)
     else:
         actual = compare(world, user, call, actual)
         if verb not in READS and not isinstance(actual, str):

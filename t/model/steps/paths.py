@@ -50,13 +50,22 @@ def attribution(pick):
                       ("chown", pick.likely(), pick.among(-1, *USERS), pick.among(2000, *USERS)))
 
 
+def linking(pick):
+    """Prefers a source in a private directory, and a free name."""
+    tree = pick.world.tree
+    guarded = [path for path, entry in tree.items()
+               if entry.kind != DIR and lockstep.is_guarded(pick.world, path)]
+    source = pick.among(pick.likely(FILE, LINK), *guarded)
+    return "link", source, min(pick.place(), pick.place(), pick.place(), key=tree.__contains__)
+
+
 def unsupported(pick):
     return pick.among(("link", pick.path(FILE), pick.place()), ("mkfifo", pick.place()))
 
 
 def any_call(pick):
     weights = {creation: 6, inspection: 12, rewriting: 8, removal: 5, renaming: 9, attribution: 8,
-               unsupported: 0.5}
+               unsupported: 0.5, linking: 12 * pick.world.setup.link_copies}
     return pick.random.choices(list(weights), weights.values())[0](pick)
 
 

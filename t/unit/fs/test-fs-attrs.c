@@ -105,6 +105,36 @@ static void a_time_ends_with_a_write_and_with_a_copy_to_another_path(void **stat
 	assert_false(attrs_mtime_holds(&attrs, bytes_of_text("/f"), &stat, false));
 }
 
+static struct attrs owned(mode_t mode, uid_t uid, gid_t gid)
+{
+	return (struct attrs){.has = ATTRS_ACCESS, .mode = mode, .uid = uid, .gid = gid};
+}
+
+/* Whether a user with one group has one of the permissions, or can get it as the owner. */
+static bool permits(const struct attrs *attrs, uid_t uid, gid_t gid, mode_t want)
+{
+	return uid == attrs->uid || (attrs->mode & (gid == attrs->gid ? want << 3 : want));
+}
+
+static void no_user_gains_by_a_confined_file_or_a_stricter_directory(void **state)
+{
+	for (unsigned i = 0; i < 64 * 64 * 4 * 3; i++) {
+		const struct attrs dir = owned(0700 | (i & 077), 1, 1);
+		struct attrs other = owned(0700 | (i >> 6 & 077), i >> 14, 1 + (i >> 12 & 1));
+		gid_t gid = 1 + (i >> 13 & 1);
+		const uid_t stranger = 3;
+
+		if (attrs_enter_within(&other, &dir) && permits(&other, stranger, gid, 1))
+			assert_true(permits(&dir, stranger, gid, 1));
+		if (attrs_enter_within(&other, &dir) && other.uid == 2)
+			assert_true(permits(&dir, 2, gid, 1));
+		if (attrs_confine(&other, &dir, 0) && other.uid == 2)
+			assert_true(permits(&dir, 2, other.gid, 1));
+		if (permits(&other, stranger, gid, 4))
+			assert_true(permits(&dir, stranger, gid, 1));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -114,6 +144,7 @@ int main(void)
 		cmocka_unit_test(a_masked_entry_is_no_masked_digest_and_is_restored),
 		cmocka_unit_test(a_mode_follows_the_type_that_is_shown),
 		cmocka_unit_test(a_time_ends_with_a_write_and_with_a_copy_to_another_path),
+		cmocka_unit_test(no_user_gains_by_a_confined_file_or_a_stricter_directory),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,383 @@
+#include "fs/names/link_copy.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "fs/core/listing.h"
+#include "fs/core/place.h"
+#include "fs/core/protect.h"
+#include "fs/core/reply.h"
+#include "fs/core/root.h"
+#include "fs/events/change.h"
+#include "fs/file/file.h"
+#include "fs/file/view.h"
+#include "fs/names/edit.h"
+#include "fs/names/edit_warn.h"
+#include "fs/names/gone.h"
+#include "src/base/mem.h"
+#include "src/zk/code.h"
+#include "src/zk/path.h"
+
+enum { LINK_TRIES_MAX = 100 };
+
+struct linking {
+	struct request *request; /* held */
+	struct fs *fs;
+	struct node *source; /* held */
+	struct node *to_dir; /* held */
+	char *to;            /* the path of the copy */
+	struct zk_stat stat; /* of the source */
+	struct attrs attrs;  /* of the copy */
+	bool is_ephemeral;
+	int tries;
+	unsigned losses; /* of connections that carried the multi */
+};
+
+static struct bytes from_path(const struct linking *linking)
+{
+	return bytes_of_text(linking->source->path);
+}
+
+static struct bytes to_path(const struct linking *linking)
+{
+	return bytes_of_text(linking->to);
+}
+
+static void release(struct linking *linking)
+{
+	node_drop(linking->fs, linking->source);
+	node_drop(linking->fs, linking->to_dir);
+	request_drop(linking->request);
+	free(linking->to);
+	free(linking);
+}
+
+static void fail(struct linking *linking, int error)
+{
+	request_reply_error(linking->request, error);
+	release(linking);
+}
+
+static void fail_as_gone(struct linking *linking, struct node *node)
+{
+	gone_refuse(linking->request, node);
+	release(linking);
+}
+
+/* ---- the directories above the source ---- */
+
+/* The attributes as the mounts with posix show them, which a mount without it must respect too. */
+static struct attrs shown_with_posix(const struct fs *fs, const struct attrs *stored,
+				     enum attrs_type type)
+{
+	struct fs_options options = *fs->options;
+
+	options.posix = true;
+	return attrs_shown(stored, type, &options);
+}
+
+/* The node of a directory is there as long as one below it is attached. */
+static struct attrs attrs_of_dir(const struct fs *fs, struct bytes path)
+{
+	const struct attrs *stored = znode_peek_attrs(fs, path);
+	const struct node *dir = node_of_path(fs, path);
+	const struct attrs closed = {.has = ATTRS_ACCESS, .type = ATTRS_DIR};
+
+	if (!stored)
+		stored = dir ? &dir->attrs : &closed;
+	return shown_with_posix(fs, stored, ATTRS_DIR);
+}
+
+/* Whether a directory above the copy keeps out everybody whom dir keeps out. */
+static bool is_copy_within(const struct linking *linking, const struct attrs *dir)
+{
+	for (struct bytes path = to_path(linking); !fs_is_root(linking->fs, path);) {
+		struct attrs above;
+
+		path = zk_path_parent(path);
+		above = attrs_of_dir(linking->fs, path);
+		if (attrs_enter_within(&above, dir))
+			return true;
+	}
+	return false;
+}
+
+/* Narrow the mode of the copy. False: no mode can hide it as well as the source is hidden. */
+static bool confine(struct linking *linking)
+{
+	const struct fs *fs = linking->fs;
+	enum attrs_type type =
+		attrs_show_link(&linking->attrs, &linking->stat) ? ATTRS_LINK : ATTRS_FILE;
+	struct attrs shown = shown_with_posix(fs, &linking->attrs, type);
+	mode_t mode = shown.mode;
+
+	for (struct bytes path = from_path(linking); !fs_is_root(fs, path);) {
+		struct attrs dir;
+
+		path = zk_path_parent(path);
+		dir = attrs_of_dir(fs, path);
+		if (!is_copy_within(linking, &dir) &&
+		    !attrs_confine(&shown, &dir, linking->request->caller.user))
+			return false;
+	}
+	if (shown.mode == mode)
+		return true;
+	attrs_merge(
+		&linking->attrs,
+		&(struct attrs){.has = ATTRS_TYPE | ATTRS_MODE, .type = type, .mode = shown.mode});
+	return type != ATTRS_LINK; /* the kernel ignores the mode of a link */
+}
+
+/* ---- the multi ---- */
+
+static void read_source(struct linking *linking);
+
+static void try_again(struct linking *linking)
+{
+	if (++linking->tries < LINK_TRIES_MAX)
+		read_source(linking);
+	else
+		fail(linking, EBUSY);
+}
+
+/* The reply has no Stat. The kernel gets that of the source, and may not cache it. */
+static void succeed(struct linking *linking, const struct zk_reply *reply)
+{
+	struct fs *fs = linking->fs;
+	struct bytes path = to_path(linking);
+	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
+	struct node *copy;
+
+	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+	if (linking->stat.data_length == 0)
+		znode_made_as_file(fs, path, czxid);
+	znode_listed_anew(fs, path);
+	listing_expect(fs, path, true);
+	predecessors_note_successor(&fs->predecessors, path);
+	copy = node_get(fs, NODE_FILE, path, NULL, czxid);
+	node_hold(copy);
+	copy->is_link = linking->source->is_link;
+	copy->attrs = linking->attrs;
+	copy->stat = linking->stat;
+	copy->stat.czxid = copy->stat.mzxid = czxid;
+	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, path, path, czxid);
+	file_locked_by_name(fs, copy, &linking->request->caller);
+	request_reply_entry(linking->request, copy);
+	node_drop(fs, copy);
+	release(linking);
+}
+
+static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct linking *linking = data;
+	int32_t code;
+	size_t at;
+	int error = reply_multi_errno(reply, &code, &at);
+	bool has_changed = at == 0 && (code == ZK_BADVERSION || code == ZK_NONODE);
+
+	if (!error) {
+		succeed(linking, reply);
+		return;
+	}
+	change_own_end(linking->fs, ZK_EVENT_NODE_CREATED, to_path(linking), false);
+	linking->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
+	if (has_changed || reply->outcome == ZK_OUTCOME_NOT_SENT)
+		try_again(linking);
+	else
+		fail(linking, error);
+}
+
+static void submit(struct linking *linking, struct bytes value, const struct zk_acls *acls)
+{
+	struct fs *fs = linking->fs;
+	struct zk_request multi;
+
+	zk_request_multi_begin(&multi);
+	zk_request_multi_check(&multi, from_path(linking), linking->stat.version);
+	zk_request_expect(&multi, from_path(linking), linking->stat.czxid);
+	zk_request_multi_create(&multi, to_path(linking), value, acls,
+				linking->is_ephemeral ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	zk_request_multi_end(&multi);
+	if (zk_request_size(&multi) > fs_request_size_max(fs)) {
+		zk_request_release(&multi);
+		fail(linking, EFBIG);
+		return;
+	}
+	multi.session_bound = linking->is_ephemeral;
+	/* After a lost connection the source may be another znode, with the same version. */
+	multi.connection_bound = true;
+	multi.losses = linking->losses;
+	change_own_begin(fs, ZK_EVENT_NODE_CREATED, to_path(linking));
+	if (!request_submit(linking->request, &multi, on_multi, linking))
+		return;
+	listing_refresh(fs, to_path(linking));
+	znode_refresh(fs, to_path(linking), ZNODE_STAT);
+}
+
+/* ---- the source ---- */
+
+static void copy_source(struct linking *linking, const struct znode *znode)
+{
+	const struct predecessor *old =
+		edit_find(linking->request, linking->to_dir, to_path(linking));
+	char text[ATTRS_TEXT_SIZE_MAX];
+	struct zk_acls acls;
+	struct buf memory;
+
+	if (old && linking->tries == 0 && !protect_allows(&old->acls, &znode->acl.list))
+		edit_warn(linking->fs, linking->to,
+			  "a program has given its name to another file, which has more readers");
+	attrs_stamp_new(&linking->attrs, to_path(linking), znode->value->size, 0);
+	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
+	acls = attrs_join_text(&znode->acl.list, attrs_format(&linking->attrs, text), &memory);
+	submit(linking, value_data(znode->value), &acls);
+	buf_release(&memory);
+}
+
+/* The kernel has checked the caller's permissions for the inode, and for no other file. */
+static bool is_source(const struct linking *linking, const struct znode *znode)
+{
+	const struct node *source = linking->source;
+
+	return source->attached && source->czxid == znode->stat.czxid &&
+	       !znode_is_shown_as_dir(linking->fs, znode) &&
+	       source->is_link == node_shows_link(linking->fs, znode);
+}
+
+static int take_source(struct linking *linking, const struct znode *znode)
+{
+	const struct fs *fs = linking->fs;
+	session_id_t owner = znode->stat.ephemeral_owner;
+
+	/* Only that session can create a znode which ends with it. */
+	if (owner && owner != zk_client_session_id(client_session(fs->client)))
+		return EPERM;
+	if (znode->acl.is_refused || protect_is_masked(&znode->acl.list))
+		return EACCES;
+	linking->is_ephemeral = owner || fs->options->ephemeral;
+	linking->stat = znode->stat;
+	linking->attrs = node_attrs_to_keep(znode, false);
+	linking->attrs.has &= fs->options->posix ? ATTRS_ACCESS | ATTRS_MTIME : ATTRS_ACCESS;
+	return confine(linking) ? 0 : EACCES;
+}
+
+static void on_source(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct linking *linking = data;
+
+	/* The list may have come with a newer Stat than the value. */
+	if (!error && !(znode->known & ZNODE_DATA)) {
+		try_again(linking);
+		return;
+	}
+	if (code == ZK_NONODE || (!error && !is_source(linking, znode))) {
+		fail_as_gone(linking, linking->source);
+		return;
+	}
+	if (!linking->to_dir->attached) {
+		fail_as_gone(linking, linking->to_dir);
+		return;
+	}
+	if (!error)
+		error = take_source(linking, znode);
+	if (error)
+		fail(linking, error);
+	else
+		copy_source(linking, znode);
+}
+
+/* No watch reports a setACL, so the ACL is read again, in the same round trip as the value. */
+static void read_source(struct linking *linking)
+{
+	struct fs *fs = linking->fs;
+
+	znode_refresh_acl(fs, from_path(linking));
+	znode_forget(fs, from_path(linking), ZNODE_STAT);
+	znode_get(fs, from_path(linking), ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN, on_source,
+		  linking);
+}
+
+static void on_settled(void *data, int error)
+{
+	struct linking *linking = data;
+
+	/* Shells ignore the error of close(2), and would publish an incomplete file. */
+	if (linking->source->lacks_writes)
+		error = EIO;
+	if (error)
+		fail(linking, error);
+	else
+		read_source(linking);
+}
+
+/* The caller copies what it sees. The uncommitted writes of other processes stay private. */
+static void settle_source(void *data, int error)
+{
+	struct linking *linking = data;
+	struct node *source = linking->source;
+
+	if (error)
+		fail(linking, error);
+	else if (node_is_unborn(source) || (source->due.has & ATTRS_ACCESS) ||
+		 (source->file && view_draft(source->file, &linking->request->caller)))
+		file_settle(source, on_settled, linking);
+	else
+		file_after_commit(source, on_settled, linking);
+}
+
+/* ---- the place ---- */
+
+static void on_turn(void *data, int error)
+{
+	struct linking *linking = data;
+
+	root_guard(linking->fs, zk_path_parent(to_path(linking)), settle_source, linking);
+}
+
+static int check_place(const struct linking *linking, const struct place *place)
+{
+	const struct node *rival;
+
+	if (place->kind != PLACE_ZNODE || place->has_mode)
+		return EPERM;
+	if (!zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))))
+		return EINVAL;
+	rival = node_of_path(linking->fs, bytes_of_text(place->path));
+	return rival && node_is_unborn(rival) ? EEXIST : 0;
+}
+
+static void on_place(void *data, int error, const struct place *place)
+{
+	struct linking *linking = data;
+
+	if (!error)
+		error = check_place(linking, place);
+	if (error == ESTALE) {
+		fail_as_gone(linking, linking->to_dir);
+	} else if (error) {
+		fail(linking, error);
+	} else {
+		linking->to = mem_strdup(place->path);
+		file_after_released(linking->fs, on_turn, linking);
+	}
+}
+
+void link_copy(struct request *request, struct node *source, struct node *to_dir,
+	       const char *to_shown)
+{
+	struct linking *linking;
+
+	source = request_follow(request, source);
+	if (source->kind != NODE_FILE || to_dir->kind != NODE_DIR) {
+		request_reply_error(request, EPERM);
+		return;
+	}
+	linking = mem_alloc(sizeof(*linking));
+	*linking = (struct linking){
+		.request = request, .fs = request->fs, .source = source, .to_dir = to_dir};
+	request_hold(request);
+	node_hold(source);
+	node_hold(to_dir);
+	place_find(request->fs, to_dir, to_shown, on_place, linking);
+}
