@@ -5,7 +5,8 @@ test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 
 # race MOUNT NAME FLAGS...: prints the errors of opens with each of the FLAGS, while another client
-# creates and removes the file. An open without O_CREAT must read the value.
+# creates and removes the file. An open without O_CREAT must read the value. A few ESTALE are left
+# out: the manual allows it for a path that is replaced twice during a call.
 race () {
 	zk run "$@" <<-\EOF
 	import collections, contextlib, errno, os, threading
@@ -25,7 +26,7 @@ race () {
 	    errors = collections.Counter()
 	    for text in all_flags:
 	        flags = sum(getattr(os, "O_" + flag) for flag in text.split("|"))
-	        for _ in range(int(os.environ.get("OPENS", 1500))):
+	        for _ in range(1500):
 	            try:
 	                file = os.open(f"{mount}/d/{name}", flags)
 	            except OSError as error:
@@ -37,7 +38,8 @@ race () {
 	            with contextlib.suppress(OSError):
 	                os.close(file)
 	    for (text, error), count in errors.items():
-	        print(text, error, count, flush=True)
+	        if error != "ESTALE" or count > 10:
+	            print(text, error, count, flush=True)
 	    os._exit(0)
 	threading.Thread(target=churn, daemon=True).start()
 	status = os.wait()[1]
@@ -56,14 +58,14 @@ do
 	mount_for_now m $options &&
 	race m f 'WRONLY|CREAT|TRUNC' 'WRONLY|CREAT|APPEND' 'RDWR|CREAT' 'RDONLY|CREAT' \
 		'WRONLY|CREAT|EXCL' >errors &&
-	cat errors && ! grep -v -e 'EXCL EEXIST' -e ESTALE errors
+	cat errors && ! grep -v 'EXCL EEXIST' errors
 EOT
 done
 
 test_expect_success 'nor does one of .data' '
 	mount_zkfs m posix &&
 	race m .data "WRONLY|CREAT|TRUNC" "RDWR|CREAT" >errors &&
-	cat errors && ! grep -v ESTALE errors
+	test_equal "" "$(cat errors)"
 '
 
 test_expect_success 'without O_CREAT, an open reads the value or fails' '
