@@ -8,6 +8,7 @@ test_skip_file_without FUSE,KAZOO,ROOT
 
 prereq_SSHD () { needs_program /usr/sbin/sshd && needs_program ssh; }
 prereq_SSH_KEYGEN () { needs_program ssh-keygen; }
+prereq_PID_NAMESPACE () { unshare -p -f true; }
 prereq_DPKG () { needs_program dpkg-deb; }
 
 test_expect_success 'without the option, link fails, and the first refusal names the option' '
@@ -52,6 +53,20 @@ EOT
 	EOF
 EOT
 done
+
+test_expect_success PID_NAMESPACE 'the copy has the uncommitted writes of a hidden caller' - <<\EOT
+	mkdir blind && test_when_finished 'umount_zkfs blind' &&
+	{ TEST_MOUNT=$TEST_WORK/blind unshare -p -f "$builddir/zkfs" -f -o link=copy \
+		"$server_addr" "$TEST_WORK/blind" 2>blind.log & } &&
+	wait_for 60 'test -e blind/.zkfs/status' &&
+	zk run <<-\EOF
+	import os
+	with open("blind/mail", "xb", 0) as file:
+	    file.write(b"draft")
+	    os.link("blind/mail", "blind/delivered")
+	assert zk.get("/delivered")[0] == b"draft"
+	EOF
+EOT
 
 test_expect_success 'of two mounts that link to one name, exactly one succeeds' - <<\EOT
 	echo a >a/of-a && echo b >b/of-b &&
@@ -166,13 +181,17 @@ test_expect_success 'a link costs three round trips' '
 	at_most_trips 3 counted link counted/a/g counted/a/counted
 '
 
-test_expect_success INOTIFYWAIT 'each mount reports the new name once' '
-	mkdir a/watched && echo x >a/watched/f && sync b &&
-	watch here -e create,delete a/watched && watch there -e create,delete b/watched &&
-	ln a/watched/f a/watched/g &&
-	after_a_marker here a/watched && test_equal "CREATE a/watched/g" "$(cat here.before)" &&
-	after_a_marker there b/watched && test_equal "CREATE b/watched/g" "$(grep -v marker there)"
-'
+for watch in tree nodes
+do
+	test_expect_success INOTIFYWAIT "watch=$watch: each mount reports the new name once" - <<\EOT
+	mount_for_now own link=copy,watch=$watch &&
+	mkdir own/$watch && echo x >own/$watch/f && sync b &&
+	watch here -e create,delete own/$watch && watch there -e create,delete b/$watch &&
+	ln own/$watch/f own/$watch/g &&
+	after_a_marker here own/$watch && test_equal "CREATE own/$watch/g" "$(cat here.before)" &&
+	after_a_marker there b/$watch && test_equal "CREATE b/$watch/g" "$(grep -v marker there)"
+EOT
+done
 
 test_expect_success 'tar -x and cp -a make copies of hard links' '
 	mkdir -p tree/sub && echo text >tree/sub/one && ln tree/sub/one tree/two &&

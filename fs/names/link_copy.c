@@ -142,12 +142,23 @@ static void try_again(struct linking *linking)
 }
 
 /* The reply has no Stat. The kernel gets that of the source, and may not cache it. */
+static void answer(struct linking *linking, zxid_t czxid)
+{
+	struct node *copy = node_get(linking->fs, NODE_FILE, to_path(linking), NULL, czxid);
+
+	copy->is_link = linking->source->is_link;
+	copy->attrs = linking->attrs;
+	copy->stat = linking->stat;
+	copy->stat.czxid = copy->stat.mzxid = czxid;
+	file_locked_by_name(linking->fs, copy, &linking->request->caller);
+	request_reply_entry(linking->request, copy);
+}
+
 static void succeed(struct linking *linking, const struct zk_reply *reply)
 {
 	struct fs *fs = linking->fs;
 	struct bytes path = to_path(linking);
 	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
-	struct node *copy;
 
 	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
 	if (linking->stat.data_length == 0)
@@ -155,16 +166,10 @@ static void succeed(struct linking *linking, const struct zk_reply *reply)
 	znode_listed_anew(fs, path);
 	listing_expect(fs, path, true);
 	predecessors_note_successor(&fs->predecessors, path);
-	copy = node_get(fs, NODE_FILE, path, NULL, czxid);
-	node_hold(copy);
-	copy->is_link = linking->source->is_link;
-	copy->attrs = linking->attrs;
-	copy->stat = linking->stat;
-	copy->stat.czxid = copy->stat.mzxid = czxid;
+	/* After a caller has stopped waiting, another one may have taken the name in the kernel. */
+	if (!linking->request->answered)
+		answer(linking, czxid);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, path, path, czxid);
-	file_locked_by_name(fs, copy, &linking->request->caller);
-	request_reply_entry(linking->request, copy);
-	node_drop(fs, copy);
 	release(linking);
 }
 
@@ -311,7 +316,16 @@ static void on_settled(void *data, int error)
 		read_source(linking);
 }
 
-/* The caller copies what it sees. The uncommitted writes of other processes stay private. */
+/* The uncommitted writes of other processes stay private, unless the caller may be one of them. */
+static bool must_settle(const struct node *source, const struct viewer *caller)
+{
+	if (!source->file)
+		return false;
+	return node_is_unborn(source) || (source->due.has & ATTRS_ACCESS) ||
+	       viewer_resolve(caller).process == 0 || file_is_written_by(source, caller) ||
+	       view_draft(source->file, caller);
+}
+
 static void settle_source(void *data, int error)
 {
 	struct linking *linking = data;
@@ -319,8 +333,7 @@ static void settle_source(void *data, int error)
 
 	if (error)
 		fail(linking, error);
-	else if (node_is_unborn(source) || (source->due.has & ATTRS_ACCESS) ||
-		 (source->file && view_draft(source->file, &linking->request->caller)))
+	else if (must_settle(source, &linking->request->caller))
 		file_settle(source, on_settled, linking);
 	else
 		file_after_commit(source, on_settled, linking);
