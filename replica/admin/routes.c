@@ -1,5 +1,6 @@
 #include "replica/admin/routes.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "replica/admin/commands.h"
@@ -50,9 +51,14 @@ static void answer_ready(const struct admin_view *view, struct admin_answer *ans
 {
 	const char *obstacle = find_obstacle(view);
 
-	answer->status = obstacle ? 503 : 200;
+	answer->status = obstacle || view->awaits_voter ? 503 : 200;
 	if (obstacle)
 		buf_printf(&answer->body, "not ready: this server %s\n", obstacle);
+	else if (view->awaits_voter)
+		buf_printf(&answer->body,
+			   "not ready: server %" PRId64
+			   " has not reached this server at its configured address\n",
+			   view->awaited_sid);
 	else
 		buf_append_text(&answer->body, "ready\n");
 }

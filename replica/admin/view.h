@@ -96,6 +96,8 @@ struct admin_view {
 	msec_t now_ms; /* in the time of server_connection_stats */
 	msec_t wall_ms;
 	bool is_stopping;
+	bool awaits_voter; /* That voter cannot reach this server, which has just started. */
+	int64_t awaited_sid;
 	/* What commands may change. */
 	struct metrics *metrics;
 	uint64_t *word_count;

@@ -16,6 +16,7 @@
 #include "replica/driver/descriptors.h"
 #include "replica/driver/driver_metrics.h"
 #include "replica/driver/driver_past.h"
+#include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_ports.h"
 #include "replica/driver/driver_store.h"
 #include "replica/driver/tls_setup.h"
@@ -155,6 +156,9 @@ static void answer_for_a_slice(struct driver *driver, struct http_exchange *exch
 	replica_get_ensemble(driver->replica, &ensemble);
 	view.ensemble = view.monitor.ensemble = &ensemble;
 	events_note_members(&driver->measures->events, &ensemble, view.now_ms);
+	view.awaits_voter =
+		driver->peers->election &&
+		peers_election_awaits(driver->peers->election, &ensemble, &view.awaited_sid);
 	view.history = read_history(exchange->data, &history);
 	if (!answer->task)
 		admin_answer(&view, &exchange->request, answer);

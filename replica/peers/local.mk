@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/peers/libpeers.a
 replica_peers_libpeers_a_SOURCES = \
 	%D%/initiation.c %D%/initiation.h \
+	%D%/peers_arrival.c \
 	%D%/peers_dial.c \
 	%D%/peers_duplicates.c %D%/peers_duplicates.h \
 	%D%/peers_election.c %D%/peers_election.h \

@@ -46,6 +46,7 @@ static void on_timer(uv_timer_t *timer)
 			tell_reach(peer, ELECTION_REACHABLE);
 		peer->is_reach_due = false;
 		peer_keep_alive(peer);
+		peer_ask_if_found(peer);
 		peer_dial_on_time(peer);
 	}
 }
@@ -495,6 +496,7 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 		return size;
 	}
 	wire_note_frame(wire, frame);
+	peer_ask_if_found(peer);
 	peer_dial_if_wanted(peer);
 	peers->events.notification(peer->sid, frame, peers->data);
 	return LENGTH_SIZE + length;
@@ -693,6 +695,7 @@ int peers_election_open(struct loop *loop, const struct peers_election_options *
 	peers->data = data;
 	peers->anonymous_next = ANONYMOUS_FIRST;
 	peers->timer_ms = INT64_MAX;
+	peers->opened_ms = peers_now_ms(peers);
 	map_init(&peers->peers);
 	list_init(&peers->half_open);
 	(void)uv_timer_init(&loop->uv, &peers->timer); /* always 0 */

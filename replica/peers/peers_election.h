@@ -13,6 +13,7 @@
 #include "src/base/error.h"
 #include "src/base/msec.h"
 #include "src/io/loop.h"
+#include "src/zk/ensemble.h"
 
 /*
  * The connections of leader election (Apache's QuorumCnxManager): one between
@@ -74,6 +75,8 @@ enum {
 	PEERS_DOUBT_MS = 10000,
 	/* Refused connections prove a second server only if they are this far apart. */
 	PEERS_LATE_CALL_MS = 1000,
+	/* The limit of peers_election_awaits. It covers a DNS cache of 30 s, and the next call. */
+	PEERS_ARRIVAL_MS_MAX = 60000,
 };
 
 struct peers_election;
@@ -145,6 +148,13 @@ void peers_election_send(struct peers_election *peers, int64_t sid, struct bytes
  * that the next message resolves the name again.
  */
 void peers_election_doubt(struct peers_election *peers, int64_t sid);
+
+/*
+ * True: this server has just started and serves, but a voter that runs according to view cannot
+ * reach it yet (peers_arrival.c). Once this has been false for a server that serves, it stays so.
+ */
+bool peers_election_awaits(struct peers_election *peers, const struct ensemble_view *view,
+			   int64_t *ret_sid);
 
 /* ---- what tests look at ---- */
 

@@ -45,6 +45,7 @@ void wire_note_frame(struct wire *wire, struct bytes frame)
 	if (notification_read(frame, &notification) < 0)
 		return;
 	wire->peer->is_displaced = false;
+	wire->has_voted = true;
 	wire->answers_probes = claim_read(notification.rest, &claim) && claim.process_id != 0;
 	if (bytes_size(notification.rest) > 0 || wire->peer->refuses_fillers)
 		wire->keepalive = KEEPALIVE_VOTE;

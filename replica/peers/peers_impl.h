@@ -13,7 +13,7 @@
 #include "src/io/conn.h"
 
 /*
- * Only peers_election.c, peers_dial.c, peers_idle.c and peers_probe.c include this.
+ * Only peers_election.c and the files that have a section below include this.
  *
  * A wire is one TCP connection, and belongs to
  *
@@ -50,6 +50,10 @@ struct wire {
 	bool answers_probes;
 	msec_t first_refused_ms; /* Both are 0 until this wire has kept a newcomer out. */
 	msec_t refused_ms;
+
+	/* These fields belong to peers_arrival.c. */
+	bool has_voted; /* So answers_probes is known. */
+	msec_t ask_at_ms;
 };
 
 /* A newcomer has connected with the ID of a peer that has a wire. */
@@ -81,6 +85,7 @@ struct peer {
 	bool has_called;       /* while it was being dialed, which may fail, or take long */
 	bool has_reached_line; /* The server line needs no further call (peers_dial.c). */
 	bool is_displaced;     /* A call to the line took the wire, and no vote has come since. */
+	bool has_found_us;     /* It can reach this server by name (peers_arrival.c). */
 	msec_t dial_at_ms;     /* not before that */
 	msec_t pause_ms;       /* behind the next round of dialing */
 	msec_t lost_pause_ms;  /* before the dialing behind the next lost wire */
@@ -112,6 +117,11 @@ struct peers_election {
 	msec_t timer_ms; /* what it is set to; INT64_MAX: nothing */
 	struct sparse_log refused;
 	struct sparse_log strangers;
+
+	/* These fields belong to peers_arrival.c. */
+	msec_t opened_ms;
+	bool has_arrived;
+	bool has_logged_wait;
 };
 
 /* ---- peers_election.c ---- */
@@ -132,6 +142,11 @@ void peer_tell_reach_if_news(struct peer *peer, enum election_reach reach);
 /* A stranger is forgotten when nothing connects us any more. The peer may be gone then. */
 void peer_forget_if_stranger(struct peer *peer);
 
+/* ---- peers_arrival.c ---- */
+
+/* Find out whether the peer can reach this server, and set the timer to ask again. */
+void peer_ask_if_found(struct peer *peer);
+
 /* ---- peers_idle.c ---- */
 
 /* These two learn which keepalive the peer accepts, and whether it answers probes. */
@@ -149,6 +164,8 @@ void peer_log_return(const struct peer *peer, const struct wire *wire);
 /* True: the peer's wire is being probed, and peer->newcomer describes the accepted wire. */
 bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 		      const struct initiation *initiation);
+/* Ask whether the peer has reached this server's line. The answer sets has_found_us. */
+void wire_ask_about_line(struct wire *wire);
 /* False: the frame is neither a probe nor an answer. */
 bool wire_take_probe(struct wire *wire, struct bytes frame);
 /* Return whether a newcomer may now replace the peer's wire. If it must wait, set the timer. */

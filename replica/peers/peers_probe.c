@@ -10,6 +10,9 @@
  * A clone may connect first. So a newcomer at the address of the member's server line replaces a
  * connection from elsewhere without a probe, and then keeps its own by answering probes. An address
  * alone refuses nobody, because a member may have moved or be behind NAT.
+ *
+ * A probe with the token 0 is not about a newcomer. Its answer ends with one more byte: whether the
+ * sender has reached the receiver's server line (peers_arrival.c). Release 1.2.0 omits that byte.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,7 +24,13 @@
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
 
-enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021 };
+enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021, LINE_TOKEN = 0 };
+
+/* Behind NAT the wire is never at the line, but a call to the line gets through (peers_dial.c). */
+static bool knows_line(const struct peer *peer)
+{
+	return !peer->server || peer->has_reached_line || peer_is_at_line(peer, peer->wire);
+}
 
 static void send_probe(struct wire *wire, int32_t kind, int64_t token)
 {
@@ -32,6 +41,8 @@ static void send_probe(struct wire *wire, int32_t kind, int64_t token)
 	jute_write_long(output, wire->peers->options.myid);
 	jute_write_long(output, wire->peer->sid);
 	jute_write_long(output, token);
+	if (kind == ANSWER && token == LINE_TOKEN)
+		jute_write_boolean(output, knows_line(wire->peer));
 	conn_frame_end(wire->conn, begin);
 	conn_flush(wire->conn);
 }
@@ -130,6 +141,17 @@ static void refuse_newcomer(struct peer *peer)
 	peer_drop_newcomer(peer, "another server with its ID still answers");
 }
 
+void wire_ask_about_line(struct wire *wire)
+{
+	send_probe(wire, QUESTION, LINE_TOKEN);
+}
+
+static void take_answer_about_line(struct peer *peer, struct jute_reader *reader)
+{
+	if (jute_read_boolean(reader) || reader->error)
+		peer->has_found_us = true;
+}
+
 bool wire_take_probe(struct wire *wire, struct bytes frame)
 {
 	struct peer *peer = wire->peer;
@@ -148,6 +170,8 @@ bool wire_take_probe(struct wire *wire, struct bytes frame)
 		return true;
 	if (kind == QUESTION)
 		send_probe(wire, ANSWER, token);
+	else if (token == LINE_TOKEN)
+		take_answer_about_line(peer, &reader);
 	else if (peer->newcomer && token == peer->newcomer->token)
 		refuse_newcomer(peer);
 	else if (peer->newcomer)

@@ -278,7 +278,11 @@ static int connect_lower_from_elsewhere(struct fixture *f)
 {
 	uint16_t port = raw_free_port();
 	int listener = raw_listen(port), fd;
+	const struct ensemble_view alone = {.grade = ENSEMBLE_HEALTHY};
+	int64_t sid;
 
+	/* This server has been ready, so it asks nobody about its own line. */
+	assert_false(peers_election_awaits(f->peers, &alone, &sid));
 	ask_for_call(f, port);
 	fd = expect_call(f, listener);
 	close(listener);
@@ -417,6 +421,39 @@ static void only_a_probe_with_the_right_ids_is_answered(void **state)
 	close(member);
 }
 
+static bool says_line_is_reached(struct fixture *f, int member)
+{
+	uint8_t is_reached;
+
+	send_probe(member, "zkp?", SID, MYID, 0);
+	assert_int_equal(expect_probe(f, member, "zkp!"), 0);
+	turn_until(f, recv(member, &is_reached, 1, 0) == 1);
+	return is_reached;
+}
+
+static void a_member_is_told_whether_its_line_was_reached(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1);
+
+	assert_false(says_line_is_reached(f, member));
+	peer_listens(f, SID);
+	close(expect_call(f, f->listeners[at(SID)]));
+	assert_true(says_line_is_reached(f, member));
+	close(member);
+}
+
+static void answers_about_the_line_do_not_keep_a_newcomer_out(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1), second = connect_second(f);
+
+	expect_probe(f, member, "zkp?");
+	turn_until(f, saw(f, "7:second|") || (send_probe(member, "zkp!", SID, MYID, 0), false));
+	close(member);
+	close(second);
+}
+
 static void a_member_can_be_removed_during_a_probe(void **state)
 {
 	struct fixture *f = *state;
@@ -474,6 +511,8 @@ int main(void)
 		TEST(an_older_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),
+		TEST(a_member_is_told_whether_its_line_was_reached),
+		TEST(answers_about_the_line_do_not_keep_a_newcomer_out),
 		TEST(a_member_can_be_removed_during_a_probe),
 		TEST(the_server_can_stop_during_a_probe),
 		TEST(warnings_are_limited_and_expire),
