@@ -65,8 +65,10 @@ EXTRA_DIST += %D%/rpm/zkfs.spec \
 	%D%/container/Containerfile.dockerignore \
 	%D%/container/compose.yaml \
 	%D%/container/entrypoint \
+	%D%/container/healthcheck \
 	%D%/container/kubernetes.yaml \
-	%D%/container/maintenance.yaml
+	%D%/container/maintenance.yaml \
+	%D%/container/sidecar.yaml
 
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json

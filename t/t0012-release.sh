@@ -47,6 +47,7 @@ test_expect_success 'the programs, NEWS, the RPM spec and the manifest name one 
 	test_equal "zkfs $version" "$(grep -m 1 '^zkfs [0-9]' "$srcdir/NEWS")" &&
 	test_grep "^Version: *$version$" "$srcdir/scripts/rpm/zkfs.spec" &&
 	test_grep "image: .*:$version$" "$srcdir/scripts/container/maintenance.yaml" &&
+	test_grep "image: .*:$version$" "$srcdir/scripts/container/sidecar.yaml" &&
 	test_grep "image: .*:$version$" "$srcdir/scripts/container/kubernetes.yaml"
 EOT
 
