@@ -114,4 +114,12 @@ test_expect_success 'what follows a close comes after the commit that the releas
 	EOF
 EOT
 
+prereq_OLD_FDINFO () {
+	! prereq_FDINFO_INO >/dev/null || { echo "this needs Linux before 5.14"; return 1; }
+}
+
+test_expect_success OLD_FDINFO 'the warning about hidden callers blames the kernel, not a container' - <<\EOT
+	test_grep "WARN mount: callers are hidden: Linux before 5.14" m1.log && ! grep CONTAINERS m1.log
+EOT
+
 test_done
