@@ -30,10 +30,11 @@ static int check_places(const struct fs_options *options, struct error *ret_erro
 	int err;
 
 	if (access("/dev/fuse", R_OK | W_OK) < 0)
-		return error_set(ret_error, FS_EXIT_MOUNT,
-				 "/dev/fuse: %s; load the module (modprobe fuse), and give "
-				 "this user the right to open it",
-				 strerror(errno));
+		return error_set(
+			ret_error, FS_EXIT_MOUNT,
+			"/dev/fuse: %s; load the module (modprobe fuse), or give a container "
+			"--device /dev/fuse, and let this user open it",
+			strerror(errno));
 	err = mountpoint_clean(options->dir);
 	if (err)
 		return error_set(ret_error, FS_EXIT_MOUNT,
