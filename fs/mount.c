@@ -53,7 +53,7 @@ static void begin_closing(struct mount *mount);
 
 void mount_fail(struct mount *mount, int status, char *sentence)
 {
-	if (mount->phase < PHASE_CLOSING)
+	if (mount->phase < MOUNT_CLOSING)
 		mount->status = report_failure(mount->parts->report, status, sentence);
 	free(sentence);
 	begin_closing(mount);
@@ -68,7 +68,7 @@ static void on_attached(void *data)
 	const char *exposure = secure_exposure(options);
 	struct error why;
 
-	if (mount->phase != PHASE_READY)
+	if (mount->phase != MOUNT_READY)
 		return;
 	if (mount_flags_apply(&mount->fs, &why) < 0) {
 		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
@@ -90,7 +90,7 @@ static void on_attached(void *data)
 
 static void announce(struct mount *mount)
 {
-	mount->phase = PHASE_READY;
+	mount->phase = MOUNT_READY;
 	inject_attach(&mount->fs, mount->parts->notifier, mount->parts->options->dir, on_attached,
 		      mount);
 }
@@ -181,7 +181,7 @@ static void on_lost(struct mount *mount)
 static void on_connected(struct mount *mount, bool new_session)
 {
 	bool compares =
-		mount->phase != PHASE_UNMOUNTED && !mount->fs.closing && mount->setup == SETUP_DONE;
+		mount->phase != MOUNT_UNMOUNTED && !mount->fs.closing && mount->setup == SETUP_DONE;
 
 	/* Replies that were recalled after the loss tell of the past. */
 	if (compares)
@@ -196,10 +196,10 @@ static void on_connected(struct mount *mount, bool new_session)
 	refusal_connection_changed(mount->refusal);
 	if (mount->replica)
 		replica_forget_warning(mount->replica);
-	if (mount->setup == SETUP_WAITING && mount->phase < PHASE_CLOSING)
+	if (mount->setup == SETUP_WAITING && mount->phase < MOUNT_CLOSING)
 		mount_set_up(mount);
 	znode_probe_limits(&mount->fs);
-	if (mount->phase == PHASE_UNMOUNTED)
+	if (mount->phase == MOUNT_UNMOUNTED)
 		return;
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",
 		 (unsigned long long)mount->session_id, client_server(mount->fs.client));
@@ -273,7 +273,7 @@ static void on_ended(void *data)
 {
 	struct mount *mount = data;
 
-	mount->phase = PHASE_ENDED;
+	mount->phase = MOUNT_ENDED;
 	loop_stop(&mount->loop);
 }
 
@@ -338,9 +338,9 @@ static void on_watching(void *data)
 
 static void begin_closing(struct mount *mount)
 {
-	if (mount->phase >= PHASE_CLOSING)
+	if (mount->phase >= MOUNT_CLOSING)
 		return;
-	mount->phase = PHASE_CLOSING;
+	mount->phase = MOUNT_CLOSING;
 	uv_timer_stop(&mount->deadline);
 	ending_begin(&mount->ending);
 }
@@ -349,7 +349,7 @@ static void on_signal(uv_signal_t *signal, int number)
 {
 	struct mount *mount = signal->data;
 
-	if (mount->phase == PHASE_READY)
+	if (mount->phase == MOUNT_READY)
 		take_requests(mount, MOUNT_LAST_BATCH_MAX);
 	begin_closing(mount);
 }
@@ -618,7 +618,7 @@ static void run(struct mount *mount)
 {
 	watch_signals(mount);
 	init_fs(mount);
-	while (mount->phase != PHASE_ENDED)
+	while (mount->phase != MOUNT_ENDED)
 		loop_run(&mount->loop);
 	release(mount);
 }

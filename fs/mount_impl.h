@@ -11,13 +11,13 @@
 #include "src/io/log_signals.h"
 
 /* The progress of mount_setup.c. */
-enum setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
+enum mount_setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
 
-enum phase {
-	PHASE_UNMOUNTED,
-	PHASE_READY,
-	PHASE_CLOSING, /* fs/ending.h */
-	PHASE_ENDED,
+enum mount_phase {
+	MOUNT_UNMOUNTED,
+	MOUNT_READY,
+	MOUNT_CLOSING, /* fs/ending.h */
+	MOUNT_ENDED,
 };
 
 struct mount {
@@ -35,8 +35,8 @@ struct mount {
 	struct check *check; /* NULL outside of tests */
 	struct secure secure;
 	struct program program;
-	enum phase phase;
-	enum setup setup;
+	enum mount_phase phase;
+	enum mount_setup setup;
 	int status;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;

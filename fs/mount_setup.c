@@ -11,7 +11,7 @@
 static void finish_setup(struct mount *mount)
 {
 	mount->setup = SETUP_DONE;
-	if (mount->phase == PHASE_UNMOUNTED) {
+	if (mount->phase == MOUNT_UNMOUNTED) {
 		znode_start_over(&mount->fs);
 		mount_attach(mount);
 	} else if (!mount->fs.znodes.one_shot) { /* change_use_one_shot has compared */
@@ -31,7 +31,7 @@ static bool is_setup_over(struct mount *mount, const struct zk_reply *reply)
 	if ((mount->parts->options->retries_in_background || mount->stale) &&
 	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->is_stale))
 		mount->setup = SETUP_WAITING;
-	return mount->phase >= PHASE_CLOSING || mount->setup != SETUP_ASKING;
+	return mount->phase >= MOUNT_CLOSING || mount->setup != SETUP_ASKING;
 }
 
 static void on_watch_set(const struct zk_reply *reply, void *data)
@@ -94,7 +94,7 @@ static bool accepts_root(struct mount *mount, const struct zk_reply *reply, cons
 				"%s requires an authentication scheme that this mount does not use "
 				"(enforce.auth.schemes, SASL)",
 				server));
-	return mount->phase < PHASE_CLOSING;
+	return mount->phase < MOUNT_CLOSING;
 }
 
 static void on_root_answer(const struct zk_reply *reply, const char *refusal, void *data)
@@ -132,7 +132,7 @@ static void on_stale_root(const struct zk_reply *reply, const char *refusal, voi
 
 	if (reply->is_stale && reply->outcome == ZK_OUTCOME_REPLIED &&
 	    accepts_root(mount, reply, refusal, client_server(client_standby(mount->fs.client))) &&
-	    mount->phase == PHASE_UNMOUNTED)
+	    mount->phase == MOUNT_UNMOUNTED)
 		mount_attach(mount);
 }
 
