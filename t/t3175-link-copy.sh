@@ -88,13 +88,14 @@ EOT
 test_expect_success 'the copy has the value that the source has at its transaction' - <<\EOT
 	zk create /hot 0 && sync a &&
 	zk run <<-\EOF
-	import os, subprocess, time
-	linker = subprocess.Popen("for i in $(seq 300); do ln a/hot a/hot-$i || exit; done", shell=True)
-	zxids = [0]
-	while linker.poll() is None:
-	    zxids.append(zk.set("/hot", b"%d" % len(zxids)).mzxid)
-	    time.sleep(len(zxids) % 5 / 1000)  # the link needs a gap between two writes
-	assert linker.returncode == 0
+	import os
+	from concurrent.futures import ThreadPoolExecutor
+	linker, zxids = ThreadPoolExecutor(1), [0]
+	for i in range(1, 301):
+	    link = linker.submit(os.link, "a/hot", f"a/hot-{i}")
+	    for _ in range(i % 5):
+	        zxids.append(zk.set("/hot", b"%d" % len(zxids)).mzxid)
+	    link.result()
 	for i in range(1, 301):
 	    value, stat = zk.get(f"/hot-{i}")
 	    assert zxids[int(value)] == max(zxid for zxid in zxids if zxid < stat.czxid), i
