@@ -138,6 +138,37 @@ test_expect_success 'users whom a directory above the source keeps out cannot re
 	ln -s target a/private/link && test_fails_with denied ln -P a/private/link a/refused
 '
 
+for options in rw posix,noinotify
+do
+	test_expect_success "$options: so does a directory that another mount has just closed or opened" - <<\EOT
+	mount_for_now late link=copy,$options && test_when_finished 'rm -r a/closing a/opening' &&
+	mkdir -p a/closing/sub && mkdir -m 700 a/opening a/opening/sub && chmod 755 a/opening/sub && sync late &&
+	(
+		cd late/opening/sub && exec 5<. && cd ../../closing/sub &&
+		chmod 700 "$TEST_WORK/a/closing" && chmod 755 "$TEST_WORK/a/opening" &&
+		echo secret >"$TEST_WORK/a/closing/sub/f" &&
+		wait_for 10 'test -e f' && ln f /proc/self/fd/5/copy
+	) &&
+	sync a && both_show 600 %a opening/sub/copy
+EOT
+done
+
+test_expect_success 'a source that only the ACL of a directory hides is not copied out of it' - <<\EOT
+	mount_for_now own link=copy,auth=digest:me:mine &&
+	zk run <<-\EOF &&
+	from kazoo.security import make_digest_acl
+	mine = [make_digest_acl("me", "mine", all=True)]
+	zk.add_auth("digest", "me:mine")
+	for directory in "/vault", "/vault2":
+	    zk.create(directory, None, mine)
+	    zk.create(directory + "/sub/open", b"secret", makepath=True)
+	zk.create("/vault/closed", b"secret", mine)
+	EOF
+	sync own && test_fails_with denied ln own/vault/sub/open own/leaked && ! zk exists /leaked &&
+	ln own/vault/sub/open own/vault/inside && ln own/vault/sub/open own/vault2/sub/beside &&
+	ln own/vault/closed own/still-closed
+EOT
+
 test_expect_success "a copy of the mount's ephemeral is ephemeral; another session's is refused" '
 	echo x >a/.ephemeral/mine && ln a/mine a/mine2 &&
 	test_equal "$(zk stat /mine ephemeralOwner)" "$(zk stat /mine2 ephemeralOwner)" &&

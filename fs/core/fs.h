@@ -136,6 +136,7 @@
  *	credentials  checks modes where the kernel can't
  *	link         readlink
  *	link_copy    link(2), with the option link=copy
+ *	link_guard   keeps that copy as private as its source
  *	statfs       df
  *	xattr        extended attributes: what ZooKeeper knows of a znode
  *	dir          directory streams

@@ -15,6 +15,7 @@
 #include "fs/names/edit.h"
 #include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
+#include "fs/names/link_guard.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -29,6 +30,7 @@ struct linking {
 	char *to;            /* the path of the copy */
 	struct zk_stat stat; /* of the source */
 	struct attrs attrs;  /* of the copy */
+	struct link_guard guard;
 	bool is_ephemeral;
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
@@ -46,6 +48,7 @@ static struct bytes to_path(const struct linking *linking)
 
 static void release(struct linking *linking)
 {
+	link_guard_release(&linking->guard);
 	node_drop(linking->fs, linking->source);
 	node_drop(linking->fs, linking->to_dir);
 	request_drop(linking->request);
@@ -63,70 +66,6 @@ static void fail_as_gone(struct linking *linking, struct node *node)
 {
 	gone_refuse(linking->request, node);
 	release(linking);
-}
-
-/* ---- the directories above the source ---- */
-
-/* The attributes as the mounts with posix show them, which a mount without it must respect too. */
-static struct attrs shown_with_posix(const struct fs *fs, const struct attrs *stored,
-				     enum attrs_type type)
-{
-	struct fs_options options = *fs->options;
-
-	options.posix = true;
-	return attrs_shown(stored, type, &options);
-}
-
-/* The node of a directory is there as long as one below it is attached. */
-static struct attrs attrs_of_dir(const struct fs *fs, struct bytes path)
-{
-	const struct attrs *stored = znode_peek_attrs(fs, path);
-	const struct node *dir = node_of_path(fs, path);
-	const struct attrs closed = {.has = ATTRS_ACCESS, .type = ATTRS_DIR};
-
-	if (!stored)
-		stored = dir ? &dir->attrs : &closed;
-	return shown_with_posix(fs, stored, ATTRS_DIR);
-}
-
-/* Whether a directory above the copy keeps out everybody whom dir keeps out. */
-static bool is_copy_within(const struct linking *linking, const struct attrs *dir)
-{
-	for (struct bytes path = to_path(linking); !fs_is_root(linking->fs, path);) {
-		struct attrs above;
-
-		path = zk_path_parent(path);
-		above = attrs_of_dir(linking->fs, path);
-		if (attrs_enter_within(&above, dir))
-			return true;
-	}
-	return false;
-}
-
-/* Narrow the mode of the copy. False: no mode can hide it as well as the source is hidden. */
-static bool confine(struct linking *linking)
-{
-	const struct fs *fs = linking->fs;
-	enum attrs_type type =
-		attrs_show_link(&linking->attrs, &linking->stat) ? ATTRS_LINK : ATTRS_FILE;
-	struct attrs shown = shown_with_posix(fs, &linking->attrs, type);
-	mode_t mode = shown.mode;
-
-	for (struct bytes path = from_path(linking); !fs_is_root(fs, path);) {
-		struct attrs dir;
-
-		path = zk_path_parent(path);
-		dir = attrs_of_dir(fs, path);
-		if (!is_copy_within(linking, &dir) &&
-		    !attrs_confine(&shown, &dir, linking->request->caller.user))
-			return false;
-	}
-	if (shown.mode == mode)
-		return true;
-	attrs_merge(
-		&linking->attrs,
-		&(struct attrs){.has = ATTRS_TYPE | ATTRS_MODE, .type = type, .mode = shown.mode});
-	return type != ATTRS_LINK; /* the kernel ignores the mode of a link */
 }
 
 /* ---- the multi ---- */
@@ -264,7 +203,10 @@ static int take_source(struct linking *linking, const struct znode *znode)
 	linking->stat = znode->stat;
 	linking->attrs = node_attrs_to_keep(znode, false);
 	linking->attrs.has &= fs->options->posix ? ATTRS_ACCESS | ATTRS_MTIME : ATTRS_ACCESS;
-	return confine(linking) ? 0 : EACCES;
+	return link_guard_confine(&linking->guard, znode, linking->request->caller.user,
+				  &linking->attrs)
+		       ? 0
+		       : EACCES;
 }
 
 static void on_source(void *data, int32_t code, int error, struct znode *znode)
@@ -284,6 +226,10 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		fail_as_gone(linking, linking->to_dir);
 		return;
 	}
+	if (!error && !link_guard_is_informed(&linking->guard)) {
+		try_again(linking);
+		return;
+	}
 	if (!error)
 		error = take_source(linking, znode);
 	if (error)
@@ -292,11 +238,13 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 		copy_source(linking, znode);
 }
 
-/* No watch reports a setACL, so the ACL is read again, in the same round trip as the value. */
+/* No watch reports a setACL, so the ACLs are read again, in the same round trip as the value. */
 static void read_source(struct linking *linking)
 {
 	struct fs *fs = linking->fs;
 
+	link_guard_release(&linking->guard);
+	link_guard_init(&linking->guard, fs, from_path(linking), to_path(linking));
 	znode_refresh_acl(fs, from_path(linking));
 	znode_forget(fs, from_path(linking), ZNODE_STAT);
 	znode_get(fs, from_path(linking), ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN, on_source,

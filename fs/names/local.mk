@@ -7,6 +7,7 @@ fs_libfs_a_SOURCES += \
 	%D%/gone.c %D%/gone.h \
 	%D%/link.c %D%/link.h \
 	%D%/link_copy.c %D%/link_copy.h \
+	%D%/link_guard.c %D%/link_guard.h \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \
 	%D%/rename_tree.c \
