@@ -22,7 +22,7 @@ race () {
 	        for result in results:
 	            with contextlib.suppress(KazooException):
 	                result.get()
-	if os.fork() == 0:
+	def open_often():
 	    errors = collections.Counter()
 	    for text in all_flags:
 	        flags = sum(getattr(os, "O_" + flag) for flag in text.split("|"))
@@ -41,10 +41,11 @@ race () {
 	        if error != "ESTALE" or count > 10:
 	            print(text, error, count, flush=True)
 	    os._exit(0)
+	openers = [os.fork() or open_often() for _ in range(int(os.environ.get("OPENERS", 1)))]
 	threading.Thread(target=churn, daemon=True).start()
-	status = os.wait()[1]
+	statuses = [os.waitpid(opener, 0)[1] for opener in openers]
 	done.set()
-	assert status == 0
+	assert not any(statuses)
 	EOF
 }
 
@@ -59,6 +60,15 @@ do
 	race m f 'WRONLY|CREAT|TRUNC' 'WRONLY|CREAT|APPEND' 'RDWR|CREAT' 'RDONLY|CREAT' \
 		'WRONLY|CREAT|EXCL' >errors &&
 	cat errors && ! grep -v 'EXCL EEXIST' errors
+EOT
+done
+
+for options in rw posix
+do
+	test_expect_success "$options: nor does one of three processes that open the same name" - <<\EOT
+	mount_for_now m $options &&
+	(export OPENERS=3 && race m f 'WRONLY|CREAT|TRUNC' 'RDWR|CREAT') >errors &&
+	test_equal "" "$(cat errors)"
 EOT
 done
 
@@ -77,6 +87,24 @@ test_expect_success 'without O_CREAT, an open reads the value or fails' '
 	sync m && race m f RDONLY RDWR >errors &&
 	cat errors && test_grep ENOENT errors && ! grep EMPTY errors
 '
+
+test_expect_success 'an open whose retry has failed does not spoil the next one' - <<\EOT
+	mkdir m/next && echo old >m/next/x && echo old >m/next/y && cat m/next/x m/next/y && hold_notifier m &&
+	zk run <<-\EOF
+	import os
+	zk.delete("/next/x"), zk.create("/next/x/child", makepath=True), zk.delete("/next/y")
+	zk.create("/marker", b"")
+	wait_for(30, lambda: "marker" in os.listdir("m"))
+	try:
+	    os.open("m/next/x", os.O_WRONLY | os.O_CREAT)
+	    assert False
+	except IsADirectoryError:
+	    pass
+	with open("m/next/y", "w") as file:
+	    file.write("new")
+	assert zk.get("/next/y")[0] == b"new"
+	EOF
+EOT
 
 test_expect_success 'O_CREAT fails with ENOENT if the directory is gone' '
 	mkdir m/gone && echo old >m/gone/f && hold_notifier m &&

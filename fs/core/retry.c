@@ -1,5 +1,7 @@
 #include "fs/core/retry.h"
 
+#include "src/zk/rename_marker.h"
+
 static struct retry_note *find(struct retries *retries, pid_t thread)
 {
 	for (size_t i = 0; i < retries->count; i++)
@@ -16,12 +18,27 @@ static void drop(struct retries *retries, struct retry_note *note)
 		note[0] = note[1];
 }
 
-void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t now_ms)
+static uint64_t hash_of(const char *path)
+{
+	return path ? rename_marker_hash(bytes_of_text(path)) : 0;
+}
+
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const char *path,
+		 msec_t now_ms)
 {
 	retry_end(retries, thread);
 	if (retries->count == RETRY_COUNT_MAX)
 		drop(retries, &retries->notes[0]);
-	retries->notes[retries->count++] = (struct retry_note){thread, retry, now_ms};
+	retries->notes[retries->count++] =
+		(struct retry_note){thread, retry, hash_of(path), now_ms};
+}
+
+void retry_note_found(struct retries *retries, pid_t thread)
+{
+	struct retry_note *note = find(retries, thread);
+
+	if (note && note->retry == RETRY_OF_OPEN)
+		note->retry = RETRY_FOUND;
 }
 
 enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms)
@@ -32,6 +49,15 @@ enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms)
 		drop(retries, &retries->notes[0]);
 	note = find(retries, thread);
 	return note ? note->retry : RETRY_NONE;
+}
+
+enum retry retry_of_path(struct retries *retries, pid_t thread, const char *path, msec_t now_ms)
+{
+	enum retry retry = retry_of(retries, thread, now_ms);
+
+	if (retry != RETRY_NONE && find(retries, thread)->path_hash != hash_of(path))
+		return RETRY_PERHAPS;
+	return retry;
 }
 
 void retry_end(struct retries *retries, pid_t thread)

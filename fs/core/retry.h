@@ -40,6 +40,7 @@ struct retries {
 	struct retry_note {
 		pid_t thread;
 		enum retry retry;
+		uint64_t path_hash; /* of the file that was gone; 0: unknown */
 		msec_t begun_ms;
 	} notes[RETRY_COUNT_MAX]; /* oldest first */
 	size_t count;
@@ -52,8 +53,17 @@ struct retries {
 	size_t refusal_next;
 };
 
-void retry_begin(struct retries *retries, pid_t thread, enum retry retry, msec_t now_ms);
+/* path is that of the file that was gone, or NULL. */
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const char *path,
+		 msec_t now_ms);
+/* A lookup of the thread has found a file: RETRY_OF_OPEN becomes RETRY_FOUND. */
+void retry_note_found(struct retries *retries, pid_t thread);
 enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms);
+/*
+ * The same for a request about path. A retry can end unseen, as with EISDIR, so a note about another
+ * file may belong to an earlier call. It gives RETRY_PERHAPS.
+ */
+enum retry retry_of_path(struct retries *retries, pid_t thread, const char *path, msec_t now_ms);
 void retry_end(struct retries *retries, pid_t thread);
 
 /* Every ESTALE is also noted with this nodeid, because each may use up the retry. */

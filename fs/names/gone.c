@@ -116,10 +116,11 @@ static enum retry retry_of_caller(const struct request *request)
 	return retry_of(&request->fs->retries, request->caller.thread, now_ms(request));
 }
 
-static void retry_getattr(struct request *request, enum system_call call)
+static void retry_getattr(struct request *request, const struct node *node, enum system_call call)
 {
 	retry_begin(&request->fs->retries, request->caller.thread,
-		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, now_ms(request));
+		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, node->path,
+		    now_ms(request));
 	request_reply_error(request, ESTALE);
 }
 
@@ -128,23 +129,23 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	struct probe *probe = data;
 	struct request *request = probe->request;
 	struct fs *fs = request->fs;
+	enum retry retry = retry_of_path(&fs->retries, request->caller.thread, probe->node->path,
+					 now_ms(request));
 
 	/* The kernel's retry is used up, and the OPEN that follows can do without the file. */
-	if (code == ZK_NONODE && probe->call != CALL_STAT &&
-	    retry_of_caller(request) == RETRY_FOUND) {
+	if (code == ZK_NONODE && probe->call != CALL_STAT && retry >= RETRY_OF_OPEN) {
 		request_reply_attr(request, probe->node);
 		probe_end(probe);
 		return;
 	}
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
-	if (code == ZK_NONODE && probe->call != CALL_STAT &&
-	    retry_of_caller(request) < RETRY_OF_OPEN)
+	if (code == ZK_NONODE && probe->call != CALL_STAT)
 		error = ESTALE;
 	if (code == ZK_OK && (znode_is_shown_as_dir(fs, znode) ||
 			      probe->node->is_link != node_shows_link(fs, znode)))
 		error = ESTALE;
 	if (error == ESTALE && probe->call == CALL_CREATE) {
-		retry_getattr(request, probe->call);
+		retry_getattr(request, probe->node, probe->call);
 	} else if (error) {
 		retry_end(&fs->retries, request->caller.thread);
 		request_reply_error(request, error);
@@ -164,7 +165,7 @@ static void stat_closed_file(struct request *request, struct node *node, enum sy
 			    on_replacement);
 		return;
 	}
-	retry_getattr(request, call);
+	retry_getattr(request, node, call);
 }
 
 /* ---- GETATTR ---- */

@@ -143,14 +143,6 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
 }
 
-static void note_found(struct fs *fs, pid_t thread)
-{
-	msec_t now_ms = loop_now_ms(fs->loop);
-
-	if (retry_of(&fs->retries, thread, now_ms) == RETRY_OF_OPEN)
-		retry_begin(&fs->retries, thread, RETRY_FOUND, now_ms);
-}
-
 /* With O_CREAT the retry goes on, and a second lookup may find a new file. */
 static void note_missing(struct fs *fs, pid_t thread)
 {
@@ -181,7 +173,7 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 	if (error && !unborn)
 		note_missing(op->fs, op->request->caller.thread);
 	if (!error && !node_shows_dir(op->fs, znode))
-		note_found(op->fs, op->request->caller.thread);
+		retry_note_found(&op->fs->retries, op->request->caller.thread);
 	if (unborn && error && !op->mode.ephemeral)
 		op_entry(op, unborn);
 	else if (error)

@@ -7,7 +7,7 @@ static void each_thread_has_its_own_retry(void **state)
 	struct retries retries = {0};
 
 	for (pid_t thread = 1; thread <= RETRY_COUNT_MAX; thread++)
-		retry_begin(&retries, thread * 64, RETRY_OF_OPEN, 0);
+		retry_begin(&retries, thread * 64, RETRY_OF_OPEN, NULL, 0);
 	retry_end(&retries, 5 * 64);
 	for (pid_t thread = 1; thread <= RETRY_COUNT_MAX; thread++)
 		assert_int_equal(retry_of(&retries, thread * 64, 0),
@@ -18,8 +18,8 @@ static void a_later_note_replaces_the_earlier(void **state)
 {
 	struct retries retries = {0};
 
-	retry_begin(&retries, 7, RETRY_PERHAPS, 0);
-	retry_begin(&retries, 7, RETRY_OF_OPEN, 0);
+	retry_begin(&retries, 7, RETRY_PERHAPS, NULL, 0);
+	retry_begin(&retries, 7, RETRY_OF_OPEN, NULL, 0);
 	assert_int_equal(retry_of(&retries, 7, 0), RETRY_OF_OPEN);
 	retry_end(&retries, 7);
 	assert_int_equal(retry_of(&retries, 7, 0), RETRY_NONE);
@@ -30,7 +30,7 @@ static void the_oldest_notes_go_by_count_and_by_age(void **state)
 	struct retries retries = {0};
 
 	for (pid_t thread = 1; thread <= RETRY_COUNT_MAX + 1; thread++)
-		retry_begin(&retries, thread, RETRY_PERHAPS, thread);
+		retry_begin(&retries, thread, RETRY_PERHAPS, NULL, thread);
 	assert_int_equal(retry_of(&retries, 1, RETRY_MS_MAX), RETRY_NONE);
 	assert_int_equal(retry_of(&retries, 2, RETRY_MS_MAX + 2), RETRY_PERHAPS);
 	assert_int_equal(retry_of(&retries, 2, RETRY_MS_MAX + 3), RETRY_NONE);
