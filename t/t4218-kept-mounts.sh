@@ -76,6 +76,13 @@ test_expect_success 'the status has the version, and says when the program has b
 	"$srcdir/scripts/after-upgrade" --report >said && ! grep "$PWD/own " said
 EOT
 
+test_expect_success ROOT 'the report names a mount point with any characters, and no dead mount' - <<\EOT
+	name=$(printf 'caf\303\251 \\1') && mkdir "$name" && mount --bind own "$name" &&
+	test_when_finished 'umount "$name"' && install_programs this &&
+	(builddir=$PWD/usr && mount_zkfs dead '' dead-data/) && kill_mount dead && test_when_finished 'umount dead' &&
+	"$srcdir/scripts/after-upgrade" --report >said && grep -F "at $PWD/$name runs" said && ! grep "$PWD/dead" said
+EOT
+
 test_expect_success 'a planned restart of the server is no error' - <<\EOT
 	kill "$(status_of own replica_pid)" &&
 	wait_for 20 'grep "INFO replica: it exited with status 0; restarting" own.log' &&

@@ -51,7 +51,8 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 %systemd_post zkfsd.service zkfs-backup.timer
 
 %posttrans
-test "$1" -lt 2 || %{_datadir}/zkfs/after-upgrade
+# Before rpm 4.18, this script cannot tell an upgrade from a first installation.
+%{_datadir}/zkfs/after-upgrade
 
 %preun
 %systemd_preun zkfsd.service zkfs-backup.timer
