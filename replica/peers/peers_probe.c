@@ -26,7 +26,11 @@
 
 enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021, LINE_TOKEN = 0 };
 
-/* Behind NAT the wire is never at the line, but a call to the line gets through (peers_dial.c). */
+/*
+ * Behind NAT the wire is never at the line, but a call to the line gets through (peers_dial.c).
+ * That call may have reached a predecessor that vanished without closing its connection. The wrong
+ * answer then costs one more round of an election.
+ */
 static bool knows_line(const struct peer *peer)
 {
 	return !peer->server || peer->has_reached_line || peer_is_at_line(peer, peer->wire);

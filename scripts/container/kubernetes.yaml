@@ -68,7 +68,7 @@ spec:
       labels: {app.kubernetes.io/name: zkfs}
     spec:
       automountServiceAccountToken: false
-      terminationGracePeriodSeconds: 60
+      terminationGracePeriodSeconds: 75
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000
@@ -113,6 +113,9 @@ spec:
             httpGet: {path: /ready, port: http}
             periodSeconds: 2
             timeoutSeconds: 2
+          # Let the Service drop this pod first. A client that is sent to a vanished pod waits 3 s.
+          lifecycle:
+            preStop: {exec: {command: [sleep, "15"]}}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
           securityContext:

@@ -16,7 +16,9 @@ spec:
         - {name: SERVERS, value: "zkfs.default:2181"}
       # The mount point is a subdirectory, because no container starts on a volume that is a dead
       # mount. The shell outlives zkfs and removes such a mount, which would block the pod's
-      # deletion. If the shell is killed too, the next start of zkfs removes it.
+      # deletion. If the shell is killed too, the next start of zkfs removes it. If the pod is deleted
+      # before that start, it stays until you run this on its node:
+      #   umount -l /var/lib/kubelet/pods/UID/volumes/kubernetes.io~empty-dir/zkfs/zk
       command:
         - sh
         - -c
