@@ -70,7 +70,7 @@ test_expect_success 'the status has the version, and says when the program has b
 	test_equal '' "$(status_of own restart_pending)" &&
 	install_programs this &&
 	test_equal yes "$(status_of own restart_pending)" &&
-	"$srcdir/scripts/after-upgrade" --report >said && test_grep "restart pending: the mount at $PWD/own " said &&
+	"$srcdir/scripts/after-upgrade" --report >said 2>errors && test ! -s errors && test_grep "restart pending: the mount at $PWD/own " said &&
 	umount_zkfs own && (builddir=$PWD/usr && mount_zkfs own '' own-data/) &&
 	test_equal '' "$(status_of own restart_pending)" &&
 	"$srcdir/scripts/after-upgrade" --report >said && ! grep "$PWD/own " said

@@ -43,6 +43,8 @@ sed 's,/etc/default/,%{_sysconfdir}/sysconfig/,' scripts/debian/zkfs.zkfsd.servi
 	>%{buildroot}%{_unitdir}/zkfsd.service
 
 %pre
+# Before rpm 4.18, the last script of a transaction cannot tell an upgrade from an installation.
+test "$1" -lt 2 || touch /run/zkfs-upgrading
 getent group zkfs >/dev/null || groupadd --system zkfs
 getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs server' \
 	--home-dir %{_sharedstatedir}/zkfs --shell /sbin/nologin zkfs
@@ -51,8 +53,11 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 %systemd_post zkfsd.service zkfs-backup.timer
 
 %posttrans
-# Before rpm 4.18, this script cannot tell an upgrade from a first installation.
-%{_datadir}/zkfs/after-upgrade
+if test -e /run/zkfs-upgrading
+then
+	rm /run/zkfs-upgrading
+	%{_datadir}/zkfs/after-upgrade
+fi
 
 %preun
 %systemd_preun zkfsd.service zkfs-backup.timer
