@@ -153,6 +153,21 @@ do
 EOT
 done
 
+test_expect_success 'links between directories do not disturb each other' - <<\EOT
+	zk run <<-\EOF
+	import os
+	from concurrent.futures import ThreadPoolExecutor
+	def link_often(number):
+	    top = f"a/parallel/{number % 2}/{number}"
+	    os.makedirs(top + "/to")
+	    open(top + "/f", "w").close()
+	    for i in range(100):
+	        os.link(top + "/f", f"{top}/to/{i}")
+	os.makedirs("a/parallel/0"), os.mkdir("a/parallel/1")
+	list(ThreadPoolExecutor(8).map(link_often, range(8)))
+	EOF
+EOT
+
 test_expect_success 'a source that only the ACL of a directory hides is not copied out of it' - <<\EOT
 	mount_for_now own link=copy,auth=digest:me:mine &&
 	zk run <<-\EOF &&

@@ -107,6 +107,7 @@ struct znode_acl {
 	bool refuses_notices; /* somebody may set it, but not create a notice below the znode */
 	zxid_t czxid;
 	int32_t aversion;
+	uint64_t serial; /* A later answer has a higher one: see acl_count. */
 	struct zk_acls list;
 	void *memory;
 	struct map_entry by_hash;
@@ -239,6 +240,7 @@ struct znode_cache {
 	struct journal journal;
 	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
 	bool warned_of_exposure;
+	uint64_t acl_count;       /* of the ACLs and refusals that were stored */
 	unsigned malformed_count; /* of attributes that were logged as such */
 	struct list to_arm;
 	size_t arming_count;             /* questions in flight that only arm watches */

@@ -139,6 +139,7 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 	znode_recount(&fs->znodes, znode);
 	znode->acl.refuses_notices = refuses_notices(&list);
 	znode->acl.is_known = true;
+	znode->acl.serial = ++fs->znodes.acl_count;
 	znode->acl.czxid = stat->czxid;
 	znode->acl.aversion = stat->aversion;
 	take_attrs(fs, znode, attrs_text_of(&list), stat->czxid);
@@ -166,6 +167,7 @@ static void take_refusal(struct fs *fs, struct znode *znode)
 {
 	znode_acl_drop(&fs->znodes, znode);
 	znode->acl.is_known = true;
+	znode->acl.serial = ++fs->znodes.acl_count;
 	znode->acl.is_refused = true;
 	znode->acl.awaits_stat = true;
 	znode->attrs = (struct attrs){0};

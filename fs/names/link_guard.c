@@ -18,7 +18,9 @@ static void add_dirs_above(struct link_guard *guard, struct bytes path)
 
 void link_guard_init(struct link_guard *guard, struct fs *fs, struct bytes from, struct bytes to)
 {
-	*guard = (struct link_guard){.fs = fs, .connection_count = fs->connection_count};
+	*guard = (struct link_guard){.fs = fs,
+				     .connection_count = fs->connection_count,
+				     .acl_count = fs->znodes.acl_count};
 	if (bytes_equal(zk_path_parent(from), zk_path_parent(to)))
 		return;
 	add_dirs_above(guard, from);
@@ -34,16 +36,18 @@ void link_guard_release(struct link_guard *guard)
 	*guard = (struct link_guard){0};
 }
 
-static bool has_answered(const struct znode *dir)
+/* is_doubted can't tell this, because another link may have asked again since. */
+static bool has_answered(const struct link_guard *guard, const struct znode *dir)
 {
-	return dir->acl.is_known && !dir->acl.is_doubted;
+	return dir->acl.is_known && dir->acl.serial > guard->acl_count;
 }
 
 /* A directory above the copy may be gone. The create reports that. */
 bool link_guard_is_informed(const struct link_guard *guard)
 {
-	for (size_t i = 0; i < guard->source_count; i++)
-		if (!has_answered(guard->dirs[i]))
+	for (size_t i = 0; i < guard->count; i++)
+		if (!has_answered(guard, guard->dirs[i]) &&
+		    (i < guard->source_count || guard->dirs[i]->acl.is_asked))
 			return false;
 	return guard->connection_count == guard->fs->connection_count;
 }
@@ -80,7 +84,7 @@ static bool is_copy_covered(const struct link_guard *guard, const struct znode *
 	for (size_t i = guard->source_count; i < guard->count; i++) {
 		const struct znode *other = guard->dirs[i];
 
-		if (other == dir || (has_answered(other) && !other->acl.is_refused &&
+		if (other == dir || (has_answered(guard, other) && !other->acl.is_refused &&
 				     !dir->acl.is_refused && covers(guard->fs, other, dir)))
 			return true;
 	}

@@ -13,6 +13,7 @@
 struct link_guard {
 	struct fs *fs;
 	uint64_t connection_count;
+	uint64_t acl_count; /* the cache's, when the directories were asked for */
 	/* These are in use: first the directories above the source, then those above the copy. */
 	struct znode **dirs;
 	size_t source_count;
