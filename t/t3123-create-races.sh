@@ -106,6 +106,12 @@ test_expect_success 'an open whose retry has failed does not spoil the next one'
 	EOF
 EOT
 
+test_expect_success ROOT 'a bind mount of a removed file is not opened as an empty one' - <<\EOT
+	echo old >m/bound && : >bound && mount --bind m/bound bound && test_when_finished 'umount bound' &&
+	zk delete /bound && sync m && wait_for 10 'test ! -e m/bound' &&
+	test_fails_with "No such file" tee bound </dev/null
+EOT
+
 test_expect_success 'O_CREAT fails with ENOENT if the directory is gone' '
 	mkdir m/gone && echo old >m/gone/f && hold_notifier m &&
 	(

@@ -1,5 +1,6 @@
 #include "fs/core/retry.h"
 
+#include "fs/core/fs.h"
 #include "src/zk/rename_marker.h"
 
 static struct retry_note *find(struct retries *retries, pid_t thread)
@@ -18,19 +19,19 @@ static void drop(struct retries *retries, struct retry_note *note)
 		note[0] = note[1];
 }
 
-static uint64_t hash_of(const char *path)
+static uint64_t hash_of(const struct node *node)
 {
-	return path ? rename_marker_hash(bytes_of_text(path)) : 0;
+	return node ? rename_marker_hash(bytes_of_text(node->path)) : 0;
 }
 
-void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const char *path,
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const struct node *gone,
 		 msec_t now_ms)
 {
 	retry_end(retries, thread);
 	if (retries->count == RETRY_COUNT_MAX)
 		drop(retries, &retries->notes[0]);
 	retries->notes[retries->count++] =
-		(struct retry_note){thread, retry, hash_of(path), now_ms};
+		(struct retry_note){thread, retry, hash_of(gone), gone ? gone->nodeid : 0, now_ms};
 }
 
 void retry_note_found(struct retries *retries, pid_t thread)
@@ -51,13 +52,16 @@ enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms)
 	return note ? note->retry : RETRY_NONE;
 }
 
-enum retry retry_of_path(struct retries *retries, pid_t thread, const char *path, msec_t now_ms)
+enum retry retry_at(struct retries *retries, pid_t thread, const struct node *node, msec_t now_ms)
 {
 	enum retry retry = retry_of(retries, thread, now_ms);
+	const struct retry_note *note = find(retries, thread);
 
-	if (retry != RETRY_NONE && find(retries, thread)->path_hash != hash_of(path))
+	if (!note || !node)
+		return retry;
+	if (note->path_hash != hash_of(node))
 		return RETRY_PERHAPS;
-	return retry;
+	return retry == RETRY_OF_OPEN && note->nodeid != node->nodeid ? RETRY_FOUND : retry;
 }
 
 void retry_end(struct retries *retries, pid_t thread)

@@ -35,12 +35,15 @@ enum { RETRY_COUNT_MAX = 1024, RETRY_MS_MAX = 10 * 1000 };
 
 enum { RETRY_REFUSALS_MAX = 512 };
 
+struct node;
+
 /* All zeros is empty. */
 struct retries {
 	struct retry_note {
 		pid_t thread;
 		enum retry retry;
-		uint64_t path_hash; /* of the file that was gone; 0: unknown */
+		uint64_t path_hash; /* These two name the file that was gone. */
+		uint64_t nodeid;
 		msec_t begun_ms;
 	} notes[RETRY_COUNT_MAX]; /* oldest first */
 	size_t count;
@@ -53,17 +56,18 @@ struct retries {
 	size_t refusal_next;
 };
 
-/* path is that of the file that was gone, or NULL. */
-void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const char *path,
+/* gone is the file that was refused, or NULL. */
+void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const struct node *gone,
 		 msec_t now_ms);
 /* A lookup of the thread has found a file: RETRY_OF_OPEN becomes RETRY_FOUND. */
 void retry_note_found(struct retries *retries, pid_t thread);
 enum retry retry_of(struct retries *retries, pid_t thread, msec_t now_ms);
 /*
- * The same for a request about path. A retry can end unseen, as with EISDIR, so a note about another
- * file may belong to an earlier call. It gives RETRY_PERHAPS.
+ * The same for a request about node. A retry can end unseen, as with EISDIR, so a note about
+ * another path may belong to an earlier call, and gives RETRY_PERHAPS. A retry that arrives at
+ * another inode of its path gives RETRY_FOUND, even if the lookup was another caller's.
  */
-enum retry retry_of_path(struct retries *retries, pid_t thread, const char *path, msec_t now_ms);
+enum retry retry_at(struct retries *retries, pid_t thread, const struct node *node, msec_t now_ms);
 void retry_end(struct retries *retries, pid_t thread);
 
 /* Every ESTALE is also noted with this nodeid, because each may use up the retry. */

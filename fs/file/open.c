@@ -36,9 +36,7 @@ struct opening *opening_new(struct request *request, struct node *node,
 	opening->fs = fs;
 	opening->request = request;
 	opening->thread = fuse_req_ctx(request->fuse)->pid;
-	opening->retry = node ? retry_of_path(&fs->retries, opening->thread, node->path,
-					      loop_now_ms(fs->loop))
-			      : retry_of(&fs->retries, opening->thread, loop_now_ms(fs->loop));
+	opening->retry = retry_at(&fs->retries, opening->thread, node, loop_now_ms(fs->loop));
 	retry_end(&fs->retries, opening->thread);
 	opening->node = node;
 	opening->ino = node ? node->ino : 0;
@@ -221,8 +219,8 @@ void opening_ask_for_retry(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 
-	retry_begin(&fs->retries, opening->thread, RETRY_OF_OPEN,
-		    opening->node ? opening->node->path : NULL, loop_now_ms(fs->loop));
+	retry_begin(&fs->retries, opening->thread, RETRY_OF_OPEN, opening->node,
+		    loop_now_ms(fs->loop));
 	opening_refuse(opening, ESTALE);
 }
 
@@ -267,9 +265,8 @@ static void on_delay(struct request *request, const struct zk_reply *reply, void
 }
 
 /*
- * The kernel's only retry has found a file, perhaps by another caller's lookup, and that is gone
- * too. An OPEN can't create one, but O_CREAT must not fail. A caller that can't read the old value
- * need not be asked for that flag.
+ * The kernel's only retry has found a file, and that is gone too. An OPEN can't create one, but
+ * O_CREAT must not fail. A caller that can't read the old value need not be asked for that flag.
  */
 static void open_lost_again(struct opening *opening)
 {
@@ -299,7 +296,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		opening_ask_for_retry(opening);
 		return;
 	}
-	if (code == ZK_NONODE && opening->retry >= RETRY_OF_OPEN) {
+	if (code == ZK_NONODE && opening->retry == RETRY_FOUND) {
 		open_lost_again(opening);
 		return;
 	}

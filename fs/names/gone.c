@@ -119,8 +119,7 @@ static enum retry retry_of_caller(const struct request *request)
 static void retry_getattr(struct request *request, const struct node *node, enum system_call call)
 {
 	retry_begin(&request->fs->retries, request->caller.thread,
-		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, node->path,
-		    now_ms(request));
+		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, node, now_ms(request));
 	request_reply_error(request, ESTALE);
 }
 
@@ -129,17 +128,17 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	struct probe *probe = data;
 	struct request *request = probe->request;
 	struct fs *fs = request->fs;
-	enum retry retry = retry_of_path(&fs->retries, request->caller.thread, probe->node->path,
-					 now_ms(request));
+	enum retry retry =
+		retry_at(&fs->retries, request->caller.thread, probe->node, now_ms(request));
 
 	/* The kernel's retry is used up, and the OPEN that follows can do without the file. */
-	if (code == ZK_NONODE && probe->call != CALL_STAT && retry >= RETRY_OF_OPEN) {
+	if (code == ZK_NONODE && probe->call != CALL_STAT && retry == RETRY_FOUND) {
 		request_reply_attr(request, probe->node);
 		probe_end(probe);
 		return;
 	}
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
-	if (code == ZK_NONODE && probe->call != CALL_STAT)
+	if (code == ZK_NONODE && probe->call != CALL_STAT && retry < RETRY_OF_OPEN)
 		error = ESTALE;
 	if (code == ZK_OK && (znode_is_shown_as_dir(fs, znode) ||
 			      probe->node->is_link != node_shows_link(fs, znode)))
