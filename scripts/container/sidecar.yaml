@@ -17,7 +17,7 @@ spec:
       # The mount point is a subdirectory, because no container starts on a volume that is a dead
       # mount. The shell outlives zkfs and removes such a mount, which would block the pod's
       # deletion. If the shell is killed too, the next start of zkfs removes it. If the pod is deleted
-      # before that start, it stays until you run this on its node:
+      # before that start, it stays Terminating until you run this on its node:
       #   umount -l /var/lib/kubelet/pods/UID/volumes/kubernetes.io~empty-dir/zkfs/zk
       command:
         - sh
