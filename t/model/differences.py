@@ -58,9 +58,9 @@ DIFFERENCES = {
                        "and owner",
     "hard links": "Without the option, link fails with EPERM",
     "copied link": "a later write changes only one name",
-    "confined copy": "If a directory above the source keeps users out, the copy's mode does too, "
-                     "or the call fails with EACCES",
-    "special files": "FIFOs, devices or sockets fails with EPERM",
+    "confined copy": "If the mode of a directory above the source keeps users out, the copy's mode "
+                     "does too. The call fails with EACCES if no mode can do that",
+    "special files": "FIFOs, devices, sockets or, by default, hard links fails with EPERM",
     "no links": "symlink fails with EPERM, and RENAME_EXCHANGE with EINVAL",
     "no attributes": "A mount without the option stores no attributes.",
 }
