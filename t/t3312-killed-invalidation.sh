@@ -74,10 +74,10 @@ EOF
 
 # scene MOUNT [OPTION]: mounts it, and runs Python from standard input with the names of scene.py.
 # Afterwards the mount has no process left.
+# shellcheck disable=SC2046 # one word a pid
 scene () {
 	mount_zkfs "$1" "hard${2:+,$2}" &&
 	test_when_finished "kill -s CONT $server_pid" &&
-	# shellcheck disable=SC2046 # one word a pid
 	cat scene.py - | zk run "$1" "$server_pid" "$(mount_pid "$1")" "$(helper_pid "$1" zkfs-inval)" \
 		$(mount_pids "$1") &&
 	wait_for 20 "test -z \"\$(mount_pids $1)\""
