@@ -60,7 +60,7 @@ static int open_export(struct export *export, const struct config *config, struc
 				   ret_error);
 	if (!error)
 		error = recovery_read(export->store, config, &export->data, ret_error);
-	if (!error && store_state(export->store)->standing == ZAB_DAMAGED)
+	if (!error && standing_traits(store_state(export->store)->standing).is_given_up)
 		error = store_quarantine_refuse(config->data_dir, ret_error);
 	return error;
 }
@@ -295,18 +295,17 @@ static int write_folder(const struct export *export, const char *parent, bool ha
 /* An Apache server votes with whatever it has. */
 static int check_standing(const struct export *export, struct error *ret_error)
 {
-	switch (store_state(export->store)->standing) {
-	case ZAB_EMPTY:
+	struct standing_traits traits = standing_traits(store_state(export->store)->standing);
+
+	if (traits.is_blank)
 		return error_set(ret_error, -ENOENT, "there is no data in %s/zkfs-%d",
 				 export->config->data_dir, STORE_FORMAT);
-	case ZAB_COPY:
+	if (traits.may_lack_writes)
 		return error_set(ret_error, -EBADMSG,
 				 "%s/zkfs-%d may lack acknowledged writes: start this server in "
 				 "its ensemble first",
 				 export->config->data_dir, STORE_FORMAT);
-	default:
-		return 0;
-	}
+	return 0;
 }
 
 int export_data(const struct config *config, const char *data_dir, const char *log_dir,

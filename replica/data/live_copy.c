@@ -18,7 +18,7 @@ static bool was_running(const struct store_files *files)
 	bool was = address != NULL;
 
 	if (store_state_read(&dir, &state, &why) == 0)
-		was = state.standing != ZAB_DAMAGED && (was || !state.log_ends);
+		was = !standing_traits(state.standing).is_given_up && (was || !state.log_ends);
 	free(address);
 	return was;
 }

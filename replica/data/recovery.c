@@ -42,7 +42,7 @@ static const char *find_contradiction(const struct store_state *state, const str
 		return "the zxids of its tree and its log contradict each other";
 	if (state->logged_zxid > zxid_make(INT32_MAX, INT32_MAX))
 		return "its last zxid leaves no zxids for further transactions";
-	if (config_is_ensemble(config) && state->standing == ZAB_EMPTY &&
+	if (config_is_ensemble(config) && standing_traits(state->standing).is_blank &&
 	    (state->current_epoch > 0 || state->tree_zxid > 0))
 		return "it is recorded as empty, but has data";
 	return NULL;
@@ -72,7 +72,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 				   struct tree *tree)
 {
 	struct replica_config replica_config =
-		translate_config(config, state->standing != ZAB_EMPTY);
+		translate_config(config, !standing_traits(state->standing).is_blank);
 	const struct zab_durable durable = {
 		.standing = state->standing,
 		.marks = bytes_of(state->marks.bytes, state->marks.size),

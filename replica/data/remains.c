@@ -54,7 +54,7 @@ static int find_files(struct remains *remains, bool is_locked, struct error *ret
 	int error = read_state(remains, ret_error);
 
 	remains->has_doubt = store_position_has_doubt(dir);
-	if (!error && remains->state.standing == ZAB_DAMAGED) {
+	if (!error && standing_traits(remains->state.standing).is_given_up) {
 		if (store_dir_lowest_generation(dir) == remains->state.generation - 1)
 			return error_set(ret_error, -EBUSY,
 					 "the server has not moved all its damaged files yet: "

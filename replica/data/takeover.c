@@ -50,7 +50,7 @@ static const struct store_state *own(const struct takeover *takeover)
 
 static bool has_own_data(const struct takeover *takeover)
 {
-	return own(takeover)->standing != ZAB_EMPTY;
+	return !standing_traits(own(takeover)->standing).is_blank;
 }
 
 static bool is_same(const struct takeover_mark *a, const struct takeover_mark *b)
@@ -135,9 +135,10 @@ static int choose_between(struct takeover *takeover, struct error *ret_error)
 	if (!is_ensemble(takeover))
 		return refuse_both(takeover, ret_error);
 	/* A damaged member does not know how far it had come in its epoch. */
-	takeover->replaces = ends_above(
-		takeover, own(takeover)->current_epoch,
-		own(takeover)->standing == ZAB_DAMAGED ? INT64_MAX : own(takeover)->logged_zxid);
+	takeover->replaces = ends_above(takeover, own(takeover)->current_epoch,
+					standing_traits(own(takeover)->standing).is_given_up
+						? INT64_MAX
+						: own(takeover)->logged_zxid);
 	takeover->plan = takeover->replaces ? PLAN_TAKE : PLAN_TAKE_ACCEPTED_EPOCH;
 	log_info("takeover",
 		 "Apache's server has served since: its data ends at epoch %" PRId64
@@ -372,7 +373,7 @@ static int take(struct takeover *takeover, struct error *ret_error)
 	if (!error)
 		log_info("takeover", "has taken over everything up to zxid 0x%" PRIx64 "%s",
 			 (uint64_t)own(takeover)->logged_zxid,
-			 own(takeover)->standing == ZAB_COPY
+			 standing_traits(own(takeover)->standing).may_lack_writes
 				 ? ", and has no vote: later transactions may be missing"
 				 : "");
 	return error;

@@ -197,8 +197,9 @@ static void examine(struct driver_checkup *checkup)
 	view.has_replaced_tree = wrong_tree_has_backup(driver->config->data_dir);
 	view.has_damaged_files = disk_exists_in(driver->data_path, STORE_QUARANTINE_FOLDER) ||
 				 disk_exists_in(driver->log_path, STORE_QUARANTINE_FOLDER);
-	view.has_given_up_data = store_state(driver->store)->standing == ZAB_DAMAGED ||
-				 driver->repair->awaits_leader;
+	view.has_given_up_data =
+		standing_traits(store_state(driver->store)->standing).is_given_up ||
+		driver->repair->awaits_leader;
 	peers_duplicates_warn(&driver->peers->duplicates, loop_now_ms(driver->loop), &result);
 	look_at_loopback(checkup, &result);
 	if (driver->peers->move.due_ms != 0)

@@ -155,7 +155,7 @@ void driver_begin_servers(struct driver *driver)
 	driver->peers->members_version = (zxid_t)config_version(config);
 	/* Without a version or without data, the own line may be the operator's addition. */
 	driver->peers->is_joining = config->is_joiner || config_version(config) == 0 ||
-				    store_state(driver->store)->standing == ZAB_EMPTY;
+				    standing_traits(store_state(driver->store)->standing).is_blank;
 	driver->ports->was_in_line = config->is_client_port_of_line || driver->self->client_host;
 	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
 	    driver->self->client_host)

@@ -547,7 +547,7 @@ static void say_who_it_is(const struct driver *driver)
 	log_info("node", "is server %" PRId64 " of an ensemble of %zu, %zu of them voters",
 		 config->myid, config->server_count, config_voter_count(config));
 	/* Whoever starts two of three new servers, and waits, reads this. */
-	if (store_state(driver->store)->standing != ZAB_EMPTY ||
+	if (!standing_traits(store_state(driver->store)->standing).is_blank ||
 	    data_dir_may_bootstrap(config->data_dir))
 		return;
 	if (takeover_has_old_data(config))

@@ -214,7 +214,7 @@ static void note_success(struct driver *driver)
 static void watch_for_leaders_data(struct driver *driver)
 {
 	struct driver_repair *repair = driver->repair;
-	bool is_damaged = store_state(driver->store)->standing == ZAB_DAMAGED;
+	bool is_damaged = standing_traits(store_state(driver->store)->standing).is_given_up;
 
 	if (is_damaged == repair->awaits_leader || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;

@@ -44,7 +44,7 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	left = jute_left(&reader);
 	claim.voter_sets = voter_sets_read(&reader);
 	has_more = voter_sets_have_ended(&claim.voter_sets, left - jute_left(&reader));
-	if (reader.error || standing < ZAB_MEMBER || standing > ZAB_DAMAGED || part < CLAIM_FORMS ||
+	if (reader.error || !standing_is_valid(standing) || part < CLAIM_FORMS ||
 	    part > CLAIM_WAITS)
 		return false;
 	if (has_more && jute_left(&reader) > 0)

@@ -24,15 +24,15 @@ struct identity identity_read(struct jute_reader *reader)
 bool identity_is_freshly_restored(const struct identity_holder *holder)
 {
 	const struct identity *identity = &holder->identity;
+	struct standing_traits traits = standing_traits(holder->standing);
 
-	return holder->standing == ZAB_ALONE && identity->source != 0 && identity->id == 0 &&
-	       holder->logged == identity->restored_zxid;
+	return traits.is_alone && !traits.is_of_ensemble && identity->source != 0 &&
+	       identity->id == 0 && holder->logged == identity->restored_zxid;
 }
 
-static bool is_of_ensemble(const struct identity_holder *holder)
+static bool keeps_id(const struct identity_holder *holder)
 {
-	return holder->standing == ZAB_MEMBER || holder->standing == ZAB_FORMING ||
-	       holder->standing == ZAB_DAMAGED;
+	return standing_traits(holder->standing).keeps_id;
 }
 
 /*
@@ -47,7 +47,7 @@ bool identity_shares_source(const struct identity_holder *restored,
 	    other->identity.source != restored->identity.source)
 		return false;
 	return identity_is_freshly_restored(other) ||
-	       (is_of_ensemble(other) &&
+	       (keeps_id(other) &&
 		other->identity.restored_zxid >= restored->identity.restored_zxid);
 }
 
@@ -59,8 +59,8 @@ bool identity_is_after(const struct identity *identity, zxid_t logged)
 /* A copy has no say: any ensemble may replace it, unless that ensemble was restored later. */
 static bool keeps_out(const struct identity_holder *restored, const struct identity_holder *other)
 {
-	if (restored->standing == ZAB_COPY || identity_shares_source(restored, other) ||
-	    identity_shares_source(other, restored))
+	if (standing_traits(restored->standing).may_lack_writes ||
+	    identity_shares_source(restored, other) || identity_shares_source(other, restored))
 		return false;
 	if (identity_is_after(&restored->identity, other->logged))
 		return true;
@@ -72,7 +72,7 @@ static bool keeps_out(const struct identity_holder *restored, const struct ident
 static bool has_missed_founding(const struct identity_holder *own,
 				const struct identity_holder *peer)
 {
-	return identity_shares_source(own, peer) && is_of_ensemble(peer) &&
+	return identity_shares_source(own, peer) && keeps_id(peer) &&
 	       own->accepted_epoch <= zxid_epoch(peer->identity.restored_zxid);
 }
 
@@ -80,12 +80,12 @@ static bool has_missed_founding(const struct identity_holder *own,
 
 static bool has_had_data(const struct identity_holder *holder)
 {
-	return holder->logged != 0 || holder->standing == ZAB_DAMAGED;
+	return holder->logged != 0 || standing_traits(holder->standing).is_given_up;
 }
 
 bool identity_is_binding(const struct identity_holder *holder)
 {
-	return is_of_ensemble(holder) && has_had_data(holder);
+	return keeps_id(holder) && has_had_data(holder);
 }
 
 /* A founding can fail before a quorum has the ID. A later one then has a higher epoch. */
@@ -98,15 +98,15 @@ static bool is_of_failed_founding(const struct identity_holder *holder,
 
 bool identity_have_different_ids(const struct identity_holder *a, const struct identity_holder *b)
 {
-	return is_of_ensemble(a) && is_of_ensemble(b) && a->identity.id != 0 &&
-	       b->identity.id != 0 && a->identity.id != b->identity.id &&
-	       !is_of_failed_founding(a, b) && !is_of_failed_founding(b, a);
+	return keeps_id(a) && keeps_id(b) && a->identity.id != 0 && b->identity.id != 0 &&
+	       a->identity.id != b->identity.id && !is_of_failed_founding(a, b) &&
+	       !is_of_failed_founding(b, a);
 }
 
 enum identity_conflict identity_compare(const struct identity_holder *own,
 					const struct identity_holder *peer)
 {
-	if (own->standing == ZAB_EMPTY || peer->standing == ZAB_EMPTY)
+	if (standing_traits(own->standing).is_blank || standing_traits(peer->standing).is_blank)
 		return IDENTITY_NO_CONFLICT;
 	if (keeps_out(own, peer) || has_missed_founding(own, peer))
 		return IDENTITY_PEER_NOT_RESTORED;

@@ -8,5 +8,6 @@ quorum_sources = \
 	%D%/notification.c %D%/notification.h \
 	%D%/packet.c %D%/packet.h \
 	%D%/quorum_server.c %D%/quorum_server.h \
-	%D%/standing.h \
+	%D%/rights.c %D%/rights.h \
+	%D%/standing.c %D%/standing.h \
 	%D%/voter_set.c %D%/voter_set.h

@@ -1,11 +1,12 @@
 #ifndef ZAB_STANDING_H
 #define ZAB_STANDING_H
 
+#include <stdbool.h>
+#include <stdint.h>
+
 /*
- * What a disk's history is to the ensemble that its server belongs to. Only a
- * member's counts in votes and quorums. The others have no vote until they were
- * brought in sync, or until all voters are there and form an ensemble (zab/formation.h):
- * then each votes with what it holds.
+ * What a disk's history is to the ensemble that its server belongs to. Other modules do not compare
+ * standings. They ask what the server may do (quorum/rights.h), or for a trait of its data.
  *
  * A server that follows becomes a MEMBER with the durable step behind NEWLEADER; one that was
  * ALONE or FORMING before the first transaction of a DIFF, as the leader has its history. One that
@@ -47,5 +48,23 @@ enum zab_standing {
 	 */
 	ZAB_DAMAGED = 5,
 };
+enum { STANDING_COUNT = ZAB_DAMAGED + 1 };
+
+/* What is known of data with some standing. */
+struct standing_traits {
+	bool is_confirmed;    /* It was synchronized with a leader, or has led a quorum. */
+	bool is_of_ensemble;  /* Its log, epochs and voter sets are those of an ensemble. */
+	bool keeps_id;        /* Its ensemble ID is binding (quorum/identity.h). */
+	bool is_alone;        /* It was written without an ensemble, and no quorum has it. */
+	bool is_expendable;   /* An ensemble has whatever was committed here. */
+	bool is_blank;        /* Nothing on the disk is a history. */
+	bool may_lack_writes; /* It is not known where the history ended, or whose it is. */
+	bool is_given_up;     /* The tree and the log were set aside, and the epochs remain. */
+};
+
+/* Return whether a number from a disk or a peer is a standing. */
+bool standing_is_valid(int64_t value);
+/* A number that is no standing has none of the traits. */
+struct standing_traits standing_traits(int64_t standing);
 
 #endif

@@ -131,7 +131,7 @@ static int open_files(struct store *store, const struct store_options *options,
 	if (!error)
 		error = store_state_check_myid(&store->dir, &store->state_db.row, options->myid,
 					       ret_error);
-	if (!error && store->state_db.row.standing == ZAB_DAMAGED)
+	if (!error && standing_traits(store->state_db.row.standing).is_given_up)
 		error = store->is_standalone
 				? store_quarantine_refuse(store->dir.data, ret_error)
 				: store_quarantine_finish(&store->dir, &store->state_db.row,

@@ -179,7 +179,7 @@ static int write_state(struct backup *backup)
 		.segment_zxid = backup->first_zxid,
 		.logged_zxid = backup->last_zxid,
 		.truncate_zxid = STORE_TRUNCATE_NONE,
-		.standing = from->standing == ZAB_EMPTY ? ZAB_EMPTY : ZAB_COPY,
+		.standing = standing_traits(from->standing).is_blank ? ZAB_EMPTY : ZAB_COPY,
 		.log_ends = 1,
 	};
 

@@ -354,7 +354,8 @@ static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_
 	row.truncate_zxid = STORE_TRUNCATE_NONE;
 	row.log_ends = 1;
 	/* What counts for nothing has lost nothing. */
-	if (is_copy && row.standing != ZAB_EMPTY && row.standing != ZAB_DAMAGED)
+	if (is_copy && !standing_traits(row.standing).is_blank &&
+	    !standing_traits(row.standing).is_given_up)
 		row.standing = ZAB_COPY;
 	error = store_state_write(state, &row, ret_error);
 	if (!error && dir->lacks_log)

@@ -105,9 +105,11 @@ static int prepare_folder(const struct store_dir *dir, const char *parent,
 
 static bool has_data_to_lose(const struct store_state_row *row)
 {
-	if (row->standing == ZAB_DAMAGED || (row->standing == ZAB_EMPTY && row->current_epoch == 0))
+	struct standing_traits traits = standing_traits(row->standing);
+
+	if (traits.is_given_up || (traits.is_blank && row->current_epoch == 0))
 		return false;
-	return row->standing != ZAB_MEMBER || row->logged_zxid > 0 || row->segment_zxid > 0;
+	return !traits.is_confirmed || row->logged_zxid > 0 || row->segment_zxid > 0;
 }
 
 /* A member that has already given up reuses its generation, and so keeps its first set. */
@@ -117,7 +119,7 @@ int store_quarantine_begin(const struct store_dir *dir, struct store_state_db *s
 	struct store_state_row row = *known;
 	int error = 0;
 
-	row.generation += known->standing != ZAB_DAMAGED;
+	row.generation += !standing_traits(known->standing).is_given_up;
 	row.base_zxid = row.segment_zxid = row.logged_zxid = 0;
 	row.truncate_zxid = STORE_TRUNCATE_NONE;
 	row.log_ends = 1;

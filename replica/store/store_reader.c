@@ -182,7 +182,8 @@ static int open_databases(struct store_reader *reader, struct error *ret_error)
 {
 	int error = store_state_read(&reader->dir, &reader->state, ret_error);
 
-	if (!error && reader->state.standing == ZAB_DAMAGED && !reader->may_be_given_up)
+	if (!error && standing_traits(reader->state.standing).is_given_up &&
+	    !reader->may_be_given_up)
 		error = store_quarantine_refuse(reader->dir.data, ret_error);
 	if (!error)
 		error = open_tree(reader, ret_error);
@@ -247,7 +248,7 @@ bool store_reader_is_empty_member(const struct store_reader *reader)
 	if (state->standing == STORE_STANDING_UNKNOWN)
 		return state->myid != STORE_MYID_NONE && state->current_epoch == 0 &&
 		       reader->tree.head.zxid == 0;
-	return state->myid != STORE_MYID_NONE && state->standing == ZAB_EMPTY;
+	return state->myid != STORE_MYID_NONE && standing_traits(state->standing).is_blank;
 }
 
 /* ---- the log ---- */

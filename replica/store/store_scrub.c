@@ -94,7 +94,7 @@ static void take_finding(struct store *store)
 	char *path = finding_path(store);
 	struct error why;
 
-	if (unlink(path) == 0 && store->state.standing != ZAB_DAMAGED) {
+	if (unlink(path) == 0 && !standing_traits(store->state.standing).is_given_up) {
 		(void)error_set(&why, -EBADMSG,
 				"a write to the tree has met damage before this start");
 		report_damage(store, store->scrub.revision, &why);

@@ -223,7 +223,8 @@ static int check_values(const struct store_db *db, const int64_t values[NUMBER_C
 	if (values[CHECKSUM] != checksum_of(values, CHECKSUM) ||
 	    values[ADDED_CHECKSUM_AT] != added_checksum_of(values, marks))
 		return store_db_damaged(db, ret_error, "the row's checksum is wrong");
-	if (values[STANDING_AT] < STORE_STANDING_UNKNOWN || values[STANDING_AT] > ZAB_DAMAGED)
+	if (values[STANDING_AT] != STORE_STANDING_UNKNOWN &&
+	    !standing_is_valid(values[STANDING_AT]))
 		return error_set(ret_error, -ENOTSUP,
 				 "%s has the standing %" PRId64 ", which this zkfsd doesn't "
 				 "know: it was written by a newer one",

@@ -231,8 +231,7 @@ static int check_may_give_up(struct triage *triage, const char *obstacle)
 	if (state->standing == STORE_STANDING_UNKNOWN && state->myid != STORE_MYID_NONE &&
 	    state->current_epoch > 0)
 		state->standing = ZAB_MEMBER;
-	if (!obstacle && state->standing != ZAB_MEMBER && state->standing != ZAB_EMPTY &&
-	    state->standing != ZAB_DAMAGED)
+	if (!obstacle && !standing_traits(state->standing).is_expendable)
 		obstacle = "the ensemble may not have this data";
 	if (!obstacle && store_quarantine_check_limit(triage->dir, &limit) < 0)
 		obstacle = limit.text;

@@ -98,7 +98,7 @@ static bool could_elect_me(const void *data, int64_t sid)
 		return true; /* it has counted a quorum that this server does not hear */
 	if (!is_looking(peer) || !peer->disk.is_claimed)
 		return is_looking(peer);
-	if (peer->disk.standing != ZAB_MEMBER)
+	if (!rights_has_vote(peer->disk.standing))
 		return peer->disk.part == CLAIM_BEGINS;
 	its = (struct zab_vote){sid, peer->disk.logged, peer->disk.current_epoch};
 	return !has_older_history(&election->own, &its);
@@ -247,7 +247,7 @@ static bool is_newest(const struct election *election, const struct zab_vote *vo
 					     peer->disk.current_epoch};
 		bool is_there = peer->disk.is_known && is_looking(peer);
 
-		if (is_there ? peer->disk.standing == ZAB_MEMBER && has_older_history(vote, &its)
+		if (is_there ? rights_has_vote(peer->disk.standing) && has_older_history(vote, &its)
 			     : election->candidacy.awaits_all)
 			return false;
 	}

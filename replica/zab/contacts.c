@@ -92,7 +92,7 @@ static void note_claim(const struct contacts *contacts, struct contact *contact,
 	/* An outdated address can lead to another member, whose process replaces nobody. */
 	if (claim->process_id != 0 && !is_known_process(contacts, claim->process_id))
 		contact->replaced_process = contact->name.process_id;
-	contact->may_get_new_id = claim->standing != ZAB_MEMBER && claim->standing != ZAB_FORMING;
+	contact->may_get_new_id = !standing_traits(claim->standing).is_of_ensemble;
 	contact->name = (struct zab_name){
 		.ensemble_id = contact->may_get_new_id ? 0 : claim->identity.id,
 		.process_id =

@@ -210,7 +210,7 @@ static void begin_to_vote(struct election *election, enum election_right right)
 	const struct election_disk *disk = &election->disk;
 
 	election->right = right;
-	election->own.zxid = disk->standing == ZAB_EMPTY ? 0 : disk->logged;
+	election->own.zxid = standing_traits(disk->standing).is_blank ? 0 : disk->logged;
 	election->floor = right == ELECTION_FORMS ? formation_best(election) : election->own;
 	propose(election, &election->floor);
 	for (size_t i = 0; i < election->peer_count; i++) {
@@ -274,7 +274,7 @@ static bool has_withdrawn(const struct election *election, const struct election
 		return false;
 	return election->proposal.leader == peer->sid ||
 	       (!election->is_finalizing && peer->disk.is_claimed &&
-		peer->disk.standing == ZAB_MEMBER);
+		rights_has_vote(peer->disk.standing));
 }
 
 /* Apache's servers ignore the round of a vote with zxid -1: only a real vote brings them here. */

@@ -8,7 +8,7 @@
 #include "replica/quorum/claim.h"
 #include "replica/quorum/members.h"
 #include "replica/quorum/notification.h"
-#include "replica/quorum/standing.h"
+#include "replica/quorum/rights.h"
 #include "replica/zab/candidacy.h"
 #include "src/base/buf.h"
 #include "src/base/msec.h"

@@ -24,6 +24,21 @@ struct election_peer *election_find_peer(const struct election *election, int64_
 	return NULL;
 }
 
+struct rights election_rights_of(const struct election *election, enum zab_standing standing,
+				 unsigned conditions)
+{
+	if (MUTATES(election, ZAB_MUTATION_DAMAGED_FORM) && standing_traits(standing).is_given_up)
+		standing = ZAB_COPY;
+	return rights_of(standing, conditions);
+}
+
+struct rights election_peer_rights(const struct election *election,
+				   const struct election_peer *peer)
+{
+	return election_rights_of(election, peer->disk.standing,
+				  peer->is_stranger ? RIGHTS_FOREIGN : 0);
+}
+
 struct identity_holder election_holder_of(const struct election_disk *disk)
 {
 	return (struct identity_holder){

@@ -16,6 +16,12 @@ bool election_is_voter(const struct election *election, int64_t sid);
 bool election_is_member(const struct election *election, int64_t sid);
 struct election_peer *election_find_peer(const struct election *election, int64_t sid);
 
+/* The rights of this server or of another one, and those of a peer by what it has said. */
+struct rights election_rights_of(const struct election *election, enum zab_standing standing,
+				 unsigned conditions);
+struct rights election_peer_rights(const struct election *election,
+				   const struct election_peer *peer);
+
 struct identity_holder election_holder_of(const struct election_disk *disk);
 /*
  * Find a voter that belongs to another ensemble than peer, although this server accepts both. That

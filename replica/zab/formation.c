@@ -32,7 +32,8 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 {
 	bool is_own = notification->vote.leader == peer->sid;
 
-	peer->had_data = claim && claim->standing != ZAB_MEMBER && claim->standing != ZAB_EMPTY;
+	peer->had_data = claim && !rights_has_vote(claim->standing) &&
+			 !standing_traits(claim->standing).is_blank;
 	if (claim) {
 		peer->disk = (struct election_disk){
 			.is_known = true,
@@ -57,7 +58,7 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 
 static bool is_of_ensemble(const struct election_disk *disk)
 {
-	return disk->standing == ZAB_MEMBER || disk->standing == ZAB_FORMING;
+	return standing_traits(disk->standing).is_of_ensemble;
 }
 
 /* The last epoch of their ensemble; -1: none belongs to one. */
@@ -89,8 +90,8 @@ static bool is_member(const void *data, int64_t sid)
 	const struct election_peer *peer = election_find_peer(election, sid);
 
 	if (sid == election->myid)
-		return election->disk.standing == ZAB_MEMBER;
-	return peer && peer->disk.standing == ZAB_MEMBER;
+		return rights_has_vote(election->disk.standing);
+	return peer && rights_has_vote(peer->disk.standing);
 }
 
 /* Whether the newest members served under other lines, and a majority of those is here. */
@@ -100,20 +101,15 @@ static bool has_grown(const struct election *election, int64_t epoch)
 		const struct election_disk *disk =
 			i < election->peer_count ? &election->peers[i].disk : &election->disk;
 
-		if (disk->standing == ZAB_EMPTY ||
-		    (disk->standing == ZAB_MEMBER && disk->current_epoch < epoch))
+		if (standing_traits(disk->standing).is_blank ||
+		    (rights_has_vote(disk->standing) && disk->current_epoch < epoch))
 			continue;
-		if (disk->standing != ZAB_MEMBER ||
+		if (!rights_has_vote(disk->standing) ||
 		    voter_sets_match(&disk->voter_sets, election->committed) ||
 		    voter_sets_find_unmet(&disk->voter_sets, is_member, election))
 			return false;
 	}
 	return true;
-}
-
-static bool is_damaged(const struct election *election, const struct election_disk *disk)
-{
-	return disk->standing == ZAB_DAMAGED && !MUTATES(election, ZAB_MUTATION_DAMAGED_FORM);
 }
 
 const char *formation_obstacle(const struct election *election, int64_t *ret_sid)
@@ -123,12 +119,11 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 
 	for (size_t i = 0; i < election->peer_count && !obstacle; i++) {
 		const struct election_peer *peer = &election->peers[i];
+		struct rights rights = election_peer_rights(election, peer);
 
 		*ret_sid = peer->sid;
-		if (peer->is_stranger)
-			obstacle = "has another history";
-		else if (is_damaged(election, &peer->disk))
-			obstacle = "has damaged data";
+		if (rights.vote == RIGHTS_NEVER_VOTES)
+			obstacle = rights_words(rights.group).obstacle;
 		else if (!peer->looking.is_present || !peer->is_looking_fresh)
 			obstacle = "can't be heard, or is not looking for a leader";
 	}
@@ -158,7 +153,7 @@ bool formation_waits_for_data(const struct election *election, int64_t *ret_sid)
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
 
-		if (peer->looking.is_present && peer->disk.standing == ZAB_MEMBER)
+		if (peer->looking.is_present && rights_has_vote(peer->disk.standing))
 			return false;
 		if (!peer->had_data)
 			continue;
@@ -174,8 +169,7 @@ static bool has_restored_peer(const struct election *election)
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_disk *disk = &election->peers[i].disk;
 
-		if (disk->identity.source != 0 &&
-		    (disk->standing == ZAB_ALONE || disk->standing == ZAB_FORMING))
+		if (disk->identity.source != 0 && standing_traits(disk->standing).is_alone)
 			return true;
 	}
 	return false;
@@ -183,15 +177,15 @@ static bool has_restored_peer(const struct election *election)
 
 enum election_right formation_right(const struct election *election)
 {
+	bool is_blank = standing_traits(election->disk.standing).is_blank;
 	int64_t sid;
 
-	if (is_damaged(election, &election->disk))
+	if (election_rights_of(election, election->disk.standing, 0).vote == RIGHTS_NEVER_VOTES)
 		return ELECTION_NO_VOTE;
-	if (election->waits_for_data && !election->may_bootstrap &&
-	    election->disk.standing == ZAB_EMPTY && !has_restored_peer(election))
+	if (election->waits_for_data && !election->may_bootstrap && is_blank &&
+	    !has_restored_peer(election))
 		return ELECTION_NO_VOTE;
-	if (election->may_bootstrap && election->disk.standing == ZAB_EMPTY &&
-	    !formation_waits_for_data(election, &sid))
+	if (election->may_bootstrap && is_blank && !formation_waits_for_data(election, &sid))
 		return ELECTION_BEGINS;
 	return formation_obstacle(election, &sid) ? ELECTION_NO_VOTE : ELECTION_FORMS;
 }
@@ -200,7 +194,7 @@ enum election_right formation_right(const struct election *election)
 
 static struct zab_vote vote_of(int64_t sid, const struct election_disk *disk)
 {
-	if (disk->standing == ZAB_EMPTY)
+	if (standing_traits(disk->standing).is_blank)
 		return (struct zab_vote){.leader = sid};
 	return (struct zab_vote){sid, disk->logged, disk->current_epoch};
 }
@@ -214,10 +208,12 @@ static bool is_preferred(const struct election *election, const struct zab_vote 
 			 const struct election_disk *than_disk)
 {
 	bool is_tie = vote->peer_epoch == than.peer_epoch && vote->zxid == than.zxid;
+	bool is_copy = standing_traits(disk->standing).may_lack_writes;
+	bool is_than_copy = standing_traits(than_disk->standing).may_lack_writes;
 
-	if (is_tie && disk->standing == ZAB_COPY && than_disk->standing != ZAB_COPY)
+	if (is_tie && is_copy && !is_than_copy)
 		return false;
-	if (is_tie && disk->standing != ZAB_COPY && than_disk->standing == ZAB_COPY)
+	if (is_tie && !is_copy && is_than_copy)
 		than.leader = INT64_MIN;
 	return election_is_better(election, vote, &than);
 }
@@ -232,7 +228,7 @@ struct zab_vote formation_best(const struct election *election)
 		const struct election_disk *disk = &peer->disk;
 		struct zab_vote vote = vote_of(peer->sid, disk);
 
-		if (disk->standing == ZAB_EMPTY && disk->part == CLAIM_WAITS)
+		if (standing_traits(disk->standing).is_blank && disk->part == CLAIM_WAITS)
 			continue; /* it doesn't vote, and so can't lead */
 		/* A vote for another tells nothing of the voter but that it holds no more. */
 		if (!disk->is_claimed && peer->looking.vote.zxid != -1)

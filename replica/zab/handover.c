@@ -290,7 +290,7 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 		return;
 	if (packet->type == ZAB_HANDOVER) {
 		follow_target(zab, target);
-	} else if (target == zab->config.myid && !zab_has_diverged(zab) &&
+	} else if (target == zab->config.myid && zab_rights(zab).stand == RIGHTS_STANDS_FIRST &&
 		   !slow_disk_declines(zab)) {
 		zab->follow.is_offered = true;
 		zab->has_new_mark = true; /* storing the epochs again shows that the disk works */

@@ -235,7 +235,7 @@ static void take_higher_epoch(struct zab *zab, struct learner *learner)
 	const struct lead *lead = &zab->lead;
 	/* A copy's data is replaced whatever it is, but its epochs never go back. */
 	bool yields = MUTATES(zab, ZAB_MUTATION_YIELD_TO_OLD_DISK) ||
-		      (peer && peer->disk.standing == ZAB_COPY);
+		      (peer && standing_traits(peer->disk.standing).may_lack_writes);
 
 	if (!yields && !(peer && peer->disk.is_known)) {
 		/* The learner's vote is on the way, on another connection. */
@@ -344,7 +344,8 @@ static bool has_vote(const struct zab *zab, int64_t sid)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
 
-	return !peer || !peer->disk.is_claimed || peer->disk.standing == ZAB_MEMBER ||
+	return !peer || !peer->disk.is_claimed ||
+	       rights_of(peer->disk.standing, 0).count == RIGHTS_COUNTS ||
 	       peer->disk.part == CLAIM_BEGINS;
 }
 
@@ -497,7 +498,7 @@ void leader_begin(struct zab *zab)
 		.retire_at_ms = INT64_MAX,
 	};
 	list_init(&zab->lead.learners);
-	if (zab->standing != ZAB_MEMBER && zab->standing != ZAB_FORMING)
+	if (!zab_traits(zab).is_of_ensemble)
 		zab->lead.identity.id = zab->config.founding_id;
 	if (zab->accepted_epoch > zab->accepted_max)
 		zab->accepted_max = zab->accepted_epoch;
@@ -582,7 +583,8 @@ static bool are_members_enough(const struct zab *zab, enum learner_phase phase)
 	struct zab_voters voters;
 
 	zab_voters_init(zab, &voters);
-	if (zab->standing == ZAB_MEMBER || zab->election.right == ELECTION_BEGINS)
+	if (zab_rights(zab).count < RIGHTS_COUNTS_IN_FORMATION ||
+	    zab->election.right == ELECTION_BEGINS)
 		zab_voters_add(&voters, zab->config.myid);
 	for (size_t i = 0; i < zab->lead.promise_count; i++)
 		if (has_vote(zab, zab->lead.promises[i]))
@@ -719,19 +721,24 @@ static void enter_epoch(struct zab *zab, enum zab_standing standing)
  */
 static bool may_share_history(struct zab *zab)
 {
-	uint32_t epoch = zab->lead.epoch;
+	struct standing_traits traits = zab_traits(zab);
 
-	if (zab->standing == ZAB_COPY && !zab_is_suspect(zab)) {
+	if (traits.may_lack_writes) {
 		if (zab->pending_count == 0)
 			enter_epoch(zab, ZAB_MEMBER);
 		return false;
 	}
-	if (!zab_is_alone(zab->standing) || MUTATES(zab, ZAB_MUTATION_FORMING_ENDS_EARLY) ||
-	    (zab->standing == ZAB_FORMING && zab->current_epoch == epoch))
+	if (!traits.is_alone || MUTATES(zab, ZAB_MUTATION_FORMING_ENDS_EARLY) ||
+	    (traits.is_of_ensemble && zab->current_epoch == zab->lead.epoch))
 		return true;
 	if (zab->pending_count == 0)
 		enter_epoch(zab, ZAB_FORMING);
 	return false;
+}
+
+static bool may_establish(const struct zab *zab)
+{
+	return zab_rights(zab).serve != RIGHTS_NEVER_SERVES;
 }
 
 bool leader_advance(struct zab *zab)
@@ -755,7 +762,7 @@ bool leader_advance(struct zab *zab)
 		if (!has_promises(zab) || !has_enough(zab, LEARNER_PROMISED) ||
 		    !may_share_history(zab))
 			return false;
-		if (zab->current_epoch != lead->epoch && !zab_is_suspect(zab))
+		if (zab->current_epoch != lead->epoch && may_establish(zab))
 			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
 		lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
@@ -763,14 +770,14 @@ bool leader_advance(struct zab *zab)
 			leader_catch_up(zab, learner);
 		return true;
 	case LEAD_SYNC:
-		if (zab_is_suspect(zab))
+		if (!may_establish(zab))
 			return suspect_advance(zab);
 		if (zab->current_epoch != lead->epoch && zab->pending_count == 0)
 			enter_epoch(zab, ZAB_MEMBER); /* it was a suspect until now */
 		if (zab->current_epoch != lead->epoch || zab->pending_count > 0 ||
 		    !has_quorum(zab, LEARNER_ACKED))
 			return false;
-		if (zab->standing != ZAB_MEMBER) {
+		if (!zab_traits(zab).is_confirmed) {
 			enter_epoch(zab, ZAB_MEMBER);
 			return true;
 		}

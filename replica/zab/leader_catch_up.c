@@ -69,17 +69,16 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
 }
 
-/*
- * A disputed tree replaces no data but that of a learner which has given up its own: if that is the
- * other party, or if the ensemble would otherwise have no quorum.
- */
 static bool withholds_tree(const struct zab *zab, const struct learner *learner)
 {
-	if (zab_is_suspect(zab))
-		return true;
-	if (!zab->digests.is_disputed)
-		return zab->digests.is_contradicted && zab->is_serving;
-	return learner->last_zxid > 0 || (zab->is_serving && learner->sid != zab->digests.opponent);
+	enum rights_send send = zab_rights(zab).send;
+
+	if (send == RIGHTS_SENDS_UNTIL_SERVING)
+		return zab->is_serving;
+	if (send == RIGHTS_SENDS_TO_EMPTY)
+		return learner->last_zxid > 0 ||
+		       (zab->is_serving && learner->sid != zab->digests.opponent);
+	return send == RIGHTS_NEVER_SENDS;
 }
 
 static void offer_snapshot(struct zab *zab, struct learner *learner)
@@ -191,7 +190,7 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 {
 	zxid_t zxid = learner->last_zxid;
 	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
-	enum zab_standing standing = peer ? peer->disk.standing : ZAB_MEMBER;
+	struct rights rights = rights_of(peer ? peer->disk.standing : ZAB_MEMBER, 0);
 
 	learner->asked = history_last(&zab->history);
 	if (zab->is_master && zxid > leader_committed(zab) && zxid_counter(zxid) != 0) {
@@ -199,12 +198,12 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 		 */
 		leader_drop(zab, learner, LOG_LEVEL_INFO, "is ahead, at 0x%llx",
 			    (unsigned long long)zxid);
-	} else if (zab_is_alone(standing) && !has_last_of(zab, learner, &peer->disk) &&
+	} else if (peer && rights.overwrite == RIGHTS_NEVER_OVERWRITTEN &&
+		   !has_last_of(zab, learner, &peer->disk) &&
 		   !MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE)) {
 		refuse_alone(zab, learner);
-	} else if (standing == ZAB_COPY || standing == ZAB_DAMAGED ||
-		   large_txn_prevents_diff(zab, learner) || !suspect_may_send_log(zab, learner) ||
-		   !leader_sync_by_log(zab, learner)) {
+	} else if (rights.needs_snapshot || large_txn_prevents_diff(zab, learner) ||
+		   !suspect_may_send_log(zab, learner) || !leader_sync_by_log(zab, learner)) {
 		offer_snapshot(zab, learner);
 	}
 }

@@ -137,7 +137,7 @@ static bool is_needed_for_election(const struct zab *zab)
 		const struct contact *contact = contacts_get(zab, peer->sid);
 
 		if (contact->state == ZAB_LOOKING && contact->voted_ms >= zab->follow.heard_ms &&
-		    contact->standing == ZAB_MEMBER && !peer->is_stranger)
+		    rights_has_vote(contact->standing) && !peer->is_stranger)
 			zab_voters_add(&voters, peer->sid);
 	}
 	return voters.count > 1 && zab_is_quorum(zab, &voters);
@@ -225,7 +225,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
 		.process_id = destination_own_process(zab),
 		.destination = zab->destination.wanted,
-		.trunc_floor = zab->standing == ZAB_MEMBER ? zab->delivered : 0,
+		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -247,27 +247,40 @@ void learner_connected(struct zab *zab, zab_link_t link)
 	buf_release(&buf);
 }
 
-/* A copy may be one of any history, so a part of it is never gone on from. */
-static bool needs_snapshot(const struct zab *zab)
+/* Return whether the leader was elected with a history that is as new as this server's. */
+static bool is_leader_newer(const struct zab *zab)
 {
-	return zab->needs_snapshot || zab->standing == ZAB_COPY || zab->standing == ZAB_DAMAGED ||
-	       zab_is_suspect(zab);
+	if (zab->vote.peer_epoch != zab->current_epoch)
+		return zab->vote.peer_epoch > zab->current_epoch;
+	return zab->vote.zxid >= zab->logged;
+}
+
+static bool does_promise_count(const struct zab *zab)
+{
+	enum rights_count count = zab_rights(zab).count;
+
+	if (count == RIGHTS_COUNTS_FOR_NEWER)
+		return is_leader_newer(zab);
+	if (count == RIGHTS_COUNTS || MUTATES(zab, ZAB_MUTATION_EMPTY_VOTES))
+		return true;
+	/* An appointment gives the right of a member to any server. */
+	return count == RIGHTS_COUNTS_IN_FORMATION && zab->election.right != ELECTION_MEMBER &&
+	       election_counts(&zab->election);
 }
 
 /* What a leader decides our sync by; -1 is not counted in its quorum. */
 static zxid_t reported_zxid(const struct zab *zab)
 {
-	if (needs_snapshot(zab))
+	if (zab_rights(zab).needs_snapshot)
 		return 0;
-	return zab->standing == ZAB_EMPTY && !zab_may_count(zab) ? -1 : zab->logged;
+	return zab_traits(zab).is_blank && !does_promise_count(zab) ? -1 : zab->logged;
 }
 
 /* A currentEpoch of -1 promises nothing: who has data without a vote is synced, but not counted. */
 static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
 {
 	struct zab_packet packet = zab_plain(ZAB_ACKEPOCH, reported_zxid(zab));
-	bool is_promise =
-		zab->standing == ZAB_EMPTY || (zab_may_count(zab) && suspect_may_promise(zab));
+	bool is_promise = zab_traits(zab).is_blank || does_promise_count(zab);
 	uint8_t data[4];
 
 	endian_put_u32(data, is_promise ? current_epoch : UINT32_MAX);
@@ -359,7 +372,7 @@ static void begin_history(struct zab *zab, zxid_t zxid)
  */
 static void need_snapshot(struct zab *zab, const char *why)
 {
-	zab->needs_snapshot = true;
+	zab->has_broken_log = true;
 	zab_leave(zab, LOG_LEVEL_WARN,
 		  "%s (the log ends at 0x%llx, delivered 0x%llx): asking for a SNAP", why,
 		  (unsigned long long)zab_appended(zab), (unsigned long long)zab->delivered);
@@ -367,10 +380,10 @@ static void need_snapshot(struct zab *zab, const char *why)
 
 static void take_diff(struct zab *zab, zxid_t zxid)
 {
-	bool has_other_id = zab->standing == ZAB_MEMBER && zab->identity.id != 0 &&
+	bool has_other_id = zab_traits(zab).is_confirmed && zab->identity.id != 0 &&
 			    zab->identity.id != zab->follow.identity.id;
 
-	if (needs_snapshot(zab) && zab_appended(zab) > 0) {
+	if (zab_rights(zab).needs_snapshot && zab_appended(zab) > 0) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
 			  "the leader sent DIFF to a server that has asked for a SNAP");
 		return;
@@ -378,7 +391,7 @@ static void take_diff(struct zab *zab, zxid_t zxid)
 	/* The leader has what was written here alone. The log's end won't be that from now on, and
 	 * after a crash nobody could tell where it was. Likewise, the leader's transactions must
 	 * not be found under the ID of a founding that failed. */
-	if (zab_is_alone(zab->standing) || has_other_id) {
+	if (zab_traits(zab).is_alone || has_other_id) {
 		zab->next_identity = zab->follow.identity;
 		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, ZAB_MEMBER);
 	}
@@ -392,7 +405,7 @@ static void take_diff(struct zab *zab, zxid_t zxid)
  */
 static void take_trunc(struct zab *zab, zxid_t zxid)
 {
-	if (needs_snapshot(zab)) {
+	if (zab_rights(zab).needs_snapshot) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
 			  "the leader sent TRUNC to a server that has asked for a SNAP");
 	} else if (zxid < zab->base && zab->delivered == zab->base) {
@@ -425,8 +438,7 @@ static void take_snap(struct zab *zab, zxid_t zxid)
 			  (unsigned long long)zxid, zab->follow.epoch);
 		return;
 	}
-	if ((zab_has_diverged(zab) || zab->digests.disputed_since != 0) &&
-	    zab->standing == ZAB_MEMBER && !zab_is_suspect(zab)) {
+	if (zab_rights(zab).overwrite == RIGHTS_OVERWRITTEN_AFTER_SAVING) {
 		suspect_begin(zab, "the leader can only send its whole tree", zxid);
 		return;
 	}
@@ -463,10 +475,10 @@ static bool is_replacing_alone(const struct zab *zab, const struct zab_packet *p
 	const struct election_peer *leader = election_find_peer(&zab->election, zab->follow.leader);
 
 	if (MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE) || packet->type == ZAB_PING ||
-	    !zab_is_alone(zab->standing))
+	    zab_rights(zab).overwrite != RIGHTS_NEVER_OVERWRITTEN)
 		return false;
 	if (leader && !leader->disk.is_claimed)
-		return packet->type != ZAB_DIFF || zab->standing == ZAB_ALONE;
+		return packet->type != ZAB_DIFF || !zab_traits(zab).is_of_ensemble;
 	return packet->type == ZAB_TRUNC || !leader || !zab_has_our_end(zab, &leader->disk);
 }
 

@@ -78,7 +78,7 @@ static bool take_txn(struct zab *zab, zxid_t zxid, struct bytes txn)
 	if (!history_follows(last, zxid)) {
 		/* If what we have can't be continued, only a SNAP will do. */
 		if (zab->follow.phase == FOLLOW_HISTORY)
-			zab->needs_snapshot = true;
+			zab->has_broken_log = true;
 		zab_leave(zab, LOG_LEVEL_ERROR, "transaction 0x%llx does not follow 0x%llx",
 			  (unsigned long long)zxid, (unsigned long long)last);
 		return false;

@@ -6,8 +6,8 @@
 /* Between roles that fail: 12, 25, ... 400 ms. */
 enum { RETRY_MS = 6, RETRY_STEPS = 6 };
 
-/* Sound members stand first, then disputed ones, and suspects last. */
-enum { SUSPECT_TURNS = 3 };
+/* A server that stands second waits for one pause of the candidacy, and the last for so many. */
+enum { LAST_TURNS = 3 };
 
 /* ---- notifications ---- */
 
@@ -167,7 +167,7 @@ static struct zab_vote own_vote(const struct zab *zab)
 		return (struct zab_vote){INT64_MIN, INT64_MIN, INT64_MIN};
 	if (MUTATES(zab, ZAB_MUTATION_VOTE_DELIVERED))
 		vote.zxid = zab->delivered;
-	if (zab->standing != ZAB_MEMBER)
+	if (zab_rights(zab).vote > RIGHTS_VOTES_LATE)
 		vote.zxid = MUTATES(zab, ZAB_MUTATION_EMPTY_VOTES) ? 0 : -1;
 	return vote;
 }
@@ -193,21 +193,23 @@ static bool begin_election(struct zab *zab)
 		.logged = zab->logged,
 		.voter_sets = zab->voter_sets,
 	};
+	enum rights_stand stand;
 
 	if (MUTATES(zab, ZAB_MUTATION_NO_DRAIN) && zab->pending_count == 0)
 		history_truncate(&zab->history, zab->logged); /* the rest comes later, unseen */
 	if (!zab_is_drained(zab) || zab->now_ms < zab->look_at_ms || !suspect_may_elect(zab))
 		return false;
-	if (zab->standing == ZAB_EMPTY && zab_appended(zab) > zab->base) {
+	if (zab_traits(zab).is_blank && zab_appended(zab) > zab->base) {
 		/* Part of a history whose rest never came: it counts for nothing. */
 		zab_truncate(zab, zab->base);
 		return true;
 	}
 	election_set_disk(&zab->election, &disk);
 	zab->election.candidacy.patience_ms_max = leader_lonely_limit_ms(zab);
-	if (zab_has_diverged(zab))
+	stand = zab_rights(zab).stand;
+	if (stand != RIGHTS_STANDS_FIRST)
 		candidacy_defer(&zab->election, zab->now_ms,
-				zab_is_suspect(zab) ? SUSPECT_TURNS : 1);
+				stand == RIGHTS_STANDS_LAST ? LAST_TURNS : 1);
 	if (zab->appointed != ZAB_NOBODY) {
 		election_appoint(&zab->election, vote_for_appointed(zab), zab->now_ms);
 	} else {
@@ -222,7 +224,8 @@ static bool begin_election(struct zab *zab)
 static void explain_withdrawal(struct zab *zab)
 {
 	if (!zab->election.candidacy.is_withdrawn || zab->has_said_withdrawn ||
-	    zab_has_diverged(zab) || zab->election.candidacy.abstain_until_ms != 0)
+	    zab_rights(zab).stand != RIGHTS_STANDS_FIRST ||
+	    zab->election.candidacy.abstain_until_ms != 0)
 		return;
 	zab->has_said_withdrawn = true;
 	zab_log(zab, LOG_LEVEL_INFO,

@@ -122,6 +122,7 @@ void zab_check(const struct zab *zab)
 	ASSERT(zab->committed <= history_last(&zab->history));
 	ASSERT(zab->logged <= history_last(&zab->history));
 	ASSERT(zab->committed <= zab->known);
+	ASSERT(!zab->is_serving || zab_rights(zab).serve == RIGHTS_SERVES);
 	if (zab->state == ZAB_LEADING)
 		check_leader(zab);
 	else if (zab->state != ZAB_LOOKING && zab->follow.phase >= FOLLOW_ACKED)

@@ -59,11 +59,11 @@ bool zab_has_readable_data(const struct zab *zab)
 	for (size_t i = 0; i < zab->stranger_count; i++)
 		if (zab->strangers[i].is_restored)
 			return false;
-	for (size_t i = 0; zab->standing == ZAB_EMPTY && i < zab->election.peer_count; i++)
+	for (size_t i = 0; zab_traits(zab).is_blank && i < zab->election.peer_count; i++)
 		if (zab->election.peers[i].disk.logged > 0 ||
-		    zab->election.peers[i].disk.standing == ZAB_DAMAGED)
+		    standing_traits(zab->election.peers[i].disk.standing).is_given_up)
 			return false;
-	return !zab_is_suspect(zab) && zab->standing != ZAB_DAMAGED;
+	return zab_rights(zab).serve != RIGHTS_NEVER_SERVES;
 }
 
 /* ---- identities ---- */
@@ -122,7 +122,7 @@ static bool is_lasting(const struct zab *zab, const struct election_disk *leader
 		       const struct mark *mark)
 {
 	return mark->zxid != leader->logged || zxid_counter(mark->zxid) == 1 ||
-	       zab_is_alone(leader->standing) ||
+	       standing_traits(leader->standing).is_alone ||
 	       (zab->is_staging && mark->zxid == zab->staged.base);
 }
 
@@ -153,7 +153,7 @@ void zab_take_over_marks(struct zab *zab, int64_t leader)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, leader);
 	bool is_claimed = peer && peer->disk.is_claimed;
-	bool was_member = zab->standing == ZAB_MEMBER || zab->standing == ZAB_DAMAGED;
+	bool was_member = zab_traits(zab).keeps_id && !zab_traits(zab).is_alone;
 	struct marks marks = {0};
 
 	/* What a SNAP replaces was a member's, and so of this history; or it was not. */
@@ -200,13 +200,13 @@ void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 		.part = part_of(&zab->election),
 		.accepted_epoch = zab->accepted_epoch,
 		.current_epoch = zab->current_epoch,
-		.logged = zab->standing == ZAB_EMPTY ? 0 : zab->logged,
+		.logged = zab_traits(zab).is_blank ? 0 : zab->logged,
 		.version = bytes_of_text(zab->config.version),
 		.process_id = destination_own_process(zab),
 	};
 	struct mark own;
 
-	if (zab->standing != ZAB_EMPTY) {
+	if (!zab_traits(zab).is_blank) {
 		claim.marks = zab->marks;
 		claim.identity = zab->identity;
 		claim.voter_sets = zab->voter_sets;
@@ -216,17 +216,13 @@ void zab_write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 	/* What tells the two apart, so that the other side sees it, too; or that they are one. */
 	if (stranger && find_mark(zab, stranger->mark.zxid, &own))
 		marks_add(&claim.marks, &own);
-	if (peer && zab_is_alone(peer->disk.standing) && find_mark(zab, peer->disk.logged, &own))
+	if (peer && standing_traits(peer->disk.standing).is_alone &&
+	    find_mark(zab, peer->disk.logged, &own))
 		marks_add(&claim.marks, &own);
 	claim_write(buf, &claim);
 }
 
 /* ---- what others say ---- */
-
-bool zab_is_alone(enum zab_standing standing)
-{
-	return standing == ZAB_ALONE || standing == ZAB_FORMING;
-}
 
 static bool claims(const struct claim *claim, const struct mark *mark)
 {
@@ -242,10 +238,10 @@ static bool claims(const struct claim *claim, const struct mark *mark)
 static bool is_other_history(const struct zab *zab, const struct claim *claim,
 			     struct mark *ret_mark)
 {
+	struct standing_traits own = zab_traits(zab), its = standing_traits(claim->standing);
 	bool is_same = false;
 
-	if (zab->standing == ZAB_COPY || claim->standing == ZAB_COPY ||
-	    zab->standing == ZAB_EMPTY || claim->standing == ZAB_EMPTY)
+	if (own.may_lack_writes || its.may_lack_writes || own.is_blank || its.is_blank)
 		return false;
 	for (size_t i = 0; i < claim->marks.count; i++) {
 		const struct mark *mark = &claim->marks.marks[i];
@@ -258,7 +254,7 @@ static bool is_other_history(const struct zab *zab, const struct claim *claim,
 		return true;
 	}
 	*ret_mark = (struct mark){0};
-	return zab_is_alone(zab->standing) && zab_is_alone(claim->standing) && !is_same;
+	return own.is_alone && its.is_alone && !is_same;
 }
 
 static void say_other_history(struct zab *zab, const struct zab_stranger *stranger,
@@ -366,7 +362,7 @@ void zab_keep_out(struct zab *zab, int64_t sid)
 
 	if (!is_newly_kept_out(zab, sid, disk->current_epoch))
 		return;
-	if (zab_is_alone(disk->standing))
+	if (standing_traits(disk->standing).is_alone)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has data that it wrote without an ensemble, and that this one "
 			"doesn't have: it stays out. " ZAB_STRANGER_ADVICE,

@@ -39,14 +39,6 @@ void zab_tree_saved(struct zab *zab)
 	zab_settle(zab);
 }
 
-/* The leader cannot check that its history is the newer one, so the suspect does. */
-bool suspect_may_promise(const struct zab *zab)
-{
-	if (!zab_is_suspect(zab) || zab->vote.peer_epoch > zab->current_epoch)
-		return true;
-	return zab->vote.peer_epoch == zab->current_epoch && zab->vote.zxid >= zab->logged;
-}
-
 /*
  * A suspect refuses data that lacks a transaction that it has delivered. The exception is a suspect
  * that has delivered nothing since a snapshot: Apache's snapshots can hold uncommitted changes.
@@ -84,7 +76,8 @@ static bool do_all_wait(const struct zab *zab, struct learner **ret_sound)
 		const struct election_peer *peer = &zab->election.peers[i];
 		struct learner *voter = leader_find_server(zab, peer->sid);
 
-		if (!voter || !voter->awaits_snapshot || peer->disk.standing == ZAB_DAMAGED)
+		if (!voter || !voter->awaits_snapshot ||
+		    standing_traits(peer->disk.standing).is_given_up)
 			return false;
 		if (voter->last_zxid > (sound ? sound->last_zxid : 0))
 			sound = voter;

@@ -40,8 +40,7 @@ void suspect_begin(struct zab *zab, const char *why, zxid_t zxid);
 bool suspect_may_install(struct zab *zab);
 /* Call this with a drained log. False: the election must wait until the tree is saved. */
 bool suspect_may_elect(struct zab *zab);
-/* Whether this learner's ACKEPOCH may count although it does not name the last zxid. */
-bool suspect_may_promise(const struct zab *zab);
+
 /* Whether this leader's log is fit to synchronize the learner. */
 bool suspect_may_send_log(const struct zab *zab, const struct learner *learner);
 /* An elected suspect takes its next step. False: it waits. */

@@ -62,9 +62,7 @@ static enum ensemble_role role_of(enum zab_state state)
 
 static enum ensemble_state looking_state_of(enum zab_standing standing)
 {
-	if (standing == ZAB_MEMBER)
-		return ENSEMBLE_LOOKING;
-	return standing == ZAB_EMPTY ? ENSEMBLE_EMPTY : ENSEMBLE_UNCONFIRMED;
+	return rights_words(rights_of(standing, 0).group).state;
 }
 
 /* ---- the members ---- */
@@ -165,7 +163,8 @@ static enum ensemble_state state_by_contact(const struct zab *zab, const struct 
 	/* A server that finds its leader does not tell the other learners. */
 	if (zab->is_serving && !leads)
 		return ENSEMBLE_STATE_UNKNOWN;
-	if (has_voted && contact->standing != ZAB_EMPTY && zab_is_stranger(zab, contact->sid))
+	if (has_voted && !standing_traits(contact->standing).is_blank &&
+	    zab_is_stranger(zab, contact->sid))
 		return ENSEMBLE_FOREIGN;
 	if (has_voted && contact->state == ZAB_LOOKING)
 		return looking_state_of(contact->standing);
@@ -195,7 +194,8 @@ static void describe_contact(const struct zab *zab, const struct contact *contac
 		member->role = role_of(contact->state);
 	if (zab->is_serving && member->state == ENSEMBLE_STATE_UNKNOWN)
 		member->zxid = ENSEMBLE_NOT_KNOWN;
-	if (leads && contact->standing == ZAB_MEMBER && !zab_is_stranger(zab, member->sid))
+	if (leads && standing_traits(contact->standing).is_confirmed &&
+	    !zab_is_stranger(zab, member->sid))
 		member->lag = lag_of(zab, member->zxid);
 }
 

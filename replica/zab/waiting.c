@@ -16,30 +16,12 @@ enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000, LISTED_MAX = 6 };
 
 /* ---- who is there ---- */
 
-enum presence {
-	PRESENCE_VOTES,   /* it has the ensemble's data */
-	PRESENCE_EMPTY,   /* it has no data and no vote */
-	PRESENCE_NO_VOTE, /* it has a copy, or data that no ensemble has */
-	PRESENCE_DAMAGED,
-	PRESENCE_STRANGER,
-	PRESENCE_SILENT,
-	PRESENCE_COUNT,
-};
-
 struct census {
-	struct zab_voters by_presence[PRESENCE_COUNT];
+	struct zab_voters by_group[RIGHTS_GROUP_COUNT];
+	struct zab_voters silent;
 	int64_t newest; /* of those with the ensemble's data; ZAB_NOBODY */
 	const struct election_disk *newest_disk;
 };
-
-static enum presence presence_of(const struct election_disk *disk)
-{
-	if (disk->standing == ZAB_MEMBER)
-		return PRESENCE_VOTES;
-	if (disk->standing == ZAB_DAMAGED)
-		return PRESENCE_DAMAGED;
-	return disk->standing == ZAB_EMPTY ? PRESENCE_EMPTY : PRESENCE_NO_VOTE;
-}
 
 static bool is_newer(const struct election_disk *disk, const struct election_disk *than)
 {
@@ -48,11 +30,11 @@ static bool is_newer(const struct election_disk *disk, const struct election_dis
 	return disk->logged > than->logged;
 }
 
-static void count(struct census *census, int64_t sid, enum presence presence,
+static void count(struct census *census, int64_t sid, enum rights_group group,
 		  const struct election_disk *disk)
 {
-	zab_voters_add(&census->by_presence[presence], sid);
-	if (presence != PRESENCE_VOTES ||
+	zab_voters_add(&census->by_group[group], sid);
+	if (group != RIGHTS_GROUP_VOTING ||
 	    (census->newest_disk && !is_newer(disk, census->newest_disk)))
 		return;
 	census->newest = sid;
@@ -65,16 +47,15 @@ static void take_census(const struct zab *zab, struct census *ret_census)
 
 	*ret_census = (struct census){.newest = ZAB_NOBODY};
 	if (zab_is_voter(zab, zab->config.myid))
-		count(ret_census, zab->config.myid, presence_of(&election->disk), &election->disk);
+		count(ret_census, zab->config.myid, zab_rights(zab).group, &election->disk);
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
-		enum presence presence = presence_of(&peer->disk);
 
 		if (!peer->disk.is_known || peer->reach == ELECTION_UNREACHABLE)
-			presence = PRESENCE_SILENT;
-		else if (peer->is_stranger)
-			presence = PRESENCE_STRANGER;
-		count(ret_census, peer->sid, presence, &peer->disk);
+			zab_voters_add(&ret_census->silent, peer->sid);
+		else
+			count(ret_census, peer->sid, election_peer_rights(election, peer).group,
+			      &peer->disk);
 	}
 }
 
@@ -101,11 +82,12 @@ static void list(struct buf *text, const char *title, const struct zab_voters *v
 
 static void list_those_without_vote(struct buf *text, const struct census *census)
 {
-	list(text, "Damaged", &census->by_presence[PRESENCE_DAMAGED]);
-	list(text, "Empty, without a vote", &census->by_presence[PRESENCE_EMPTY]);
-	list(text, "With data but without a vote", &census->by_presence[PRESENCE_NO_VOTE]);
-	list(text, "With another history", &census->by_presence[PRESENCE_STRANGER]);
-	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
+	static const enum rights_group groups[] = {RIGHTS_GROUP_DAMAGED, RIGHTS_GROUP_EMPTY,
+						   RIGHTS_GROUP_UNCONFIRMED, RIGHTS_GROUP_FOREIGN};
+
+	for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++)
+		list(text, rights_words(groups[i]).title, &census->by_group[groups[i]]);
+	list(text, "Not answering", &census->silent);
 }
 
 bool zab_may_be_cut_off(const struct zab *zab)
@@ -131,7 +113,7 @@ static bool could_vote_for_me(const void *data, int64_t sid)
 	const struct election_peer *peer = election_find_peer(election, sid);
 
 	return sid == election->myid || (peer && peer->reach != ELECTION_UNREACHABLE &&
-					 peer->is_looking && peer->disk.standing == ZAB_MEMBER);
+					 peer->is_looking && rights_has_vote(peer->disk.standing));
 }
 
 /* A server without an ID cannot tell which of the two belongs to its own ensemble. */
@@ -214,8 +196,8 @@ static void explain_other_voters(const struct zab *zab, const struct census *cen
 
 static void explain_damage(const struct zab *zab, const struct census *census, struct buf *text)
 {
-	if (census->by_presence[PRESENCE_DAMAGED].count == 0 ||
-	    zab_is_quorum(zab, &census->by_presence[PRESENCE_VOTES]))
+	if (census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 ||
+	    zab_is_quorum(zab, &census->by_group[RIGHTS_GROUP_VOTING]))
 		return;
 	buf_append_text(text, "too few voters have undamaged data to elect a leader.");
 	list_those_without_vote(text, census);
@@ -230,11 +212,11 @@ static void explain_data_without_vote(const struct zab *zab, const struct census
 				      struct buf *text)
 {
 	struct identity_holder own = zab_own_holder(zab);
+	struct rights rights = zab_rights(zab);
 	const char *obstacle;
 	int64_t sid;
 
-	if (zab->standing == ZAB_MEMBER || zab->standing == ZAB_EMPTY ||
-	    zab->standing == ZAB_DAMAGED || zab->election.right != ELECTION_NO_VOTE)
+	if (rights.group != RIGHTS_GROUP_UNCONFIRMED || zab->election.right != ELECTION_NO_VOTE)
 		return;
 	obstacle = formation_obstacle(&zab->election, &sid);
 	if (!obstacle)
@@ -247,12 +229,9 @@ static void explain_data_without_vote(const struct zab *zab, const struct census
 		return;
 	}
 	buf_printf(text,
-		   "%s: it has a vote when all voters are there to form an ensemble, or when a "
-		   "leader has brought it in sync. Server %lld %s",
-		   zab->standing == ZAB_COPY
-			   ? "this server's data is a copy, or may lack its last transactions"
-			   : "this server's data was written without an ensemble",
-		   (long long)sid, obstacle);
+		   "this server's data %s: it has a vote when all voters are there to form an "
+		   "ensemble, or when a leader has brought it in sync. Server %lld %s",
+		   rights.data, (long long)sid, obstacle);
 	if (census->newest != ZAB_NOBODY)
 		buf_append_text(text, ". If a quorum of disks is lost for good, zkfsd --recover "
 				      "continues from one survivor: see " MANUAL);
@@ -262,7 +241,7 @@ static void explain_initialize(const struct zab *zab, const struct census *censu
 {
 	int64_t sid;
 
-	if (zab->standing == ZAB_EMPTY && zab->election.right == ELECTION_NO_VOTE &&
+	if (zab_traits(zab).is_blank && zab->election.right == ELECTION_NO_VOTE &&
 	    zab->election.may_bootstrap && formation_waits_for_data(&zab->election, &sid))
 		buf_printf(text,
 			   "this server does not begin an empty ensemble in spite of the file "
@@ -276,7 +255,7 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 				    struct buf *text)
 {
 	if (census->newest == ZAB_NOBODY ||
-	    zab_is_quorum(zab, &census->by_presence[PRESENCE_VOTES]))
+	    zab_is_quorum(zab, &census->by_group[RIGHTS_GROUP_VOTING]))
 		return;
 	buf_append_text(text, "no leader can be elected here: the voters that answer and have the "
 			      "ensemble's data are no quorum.");
@@ -290,7 +269,7 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 
 static void explain_empty(const struct zab *zab, const struct census *census, struct buf *text)
 {
-	if (zab->standing != ZAB_EMPTY || zab->election.right != ELECTION_NO_VOTE ||
+	if (!zab_traits(zab).is_blank || zab->election.right != ELECTION_NO_VOTE ||
 	    census->newest != ZAB_NOBODY)
 		return;
 	if (zab->election.waits_for_data)
@@ -298,12 +277,12 @@ static void explain_empty(const struct zab *zab, const struct census *census, st
 				"this server has no data, and db.autocreate=false or an old "
 				"version-2 keeps it from forming a new ensemble: it waits for "
 				"a leader, or for a restored server.");
-	else if (census->by_presence[PRESENCE_SILENT].count > 0)
+	else if (census->silent.count > 0)
 		buf_append_text(text, "this server has no data: it waits for a leader, or for all "
 				      "voters to form an ensemble.");
 	else
 		return;
-	list(text, "Not answering", &census->by_presence[PRESENCE_SILENT]);
+	list(text, "Not answering", &census->silent);
 	buf_append_text(text, " If a quorum of disks was lost, run zkfsd --recover on a survivor "
 			      "and start it: see " MANUAL);
 }

@@ -82,11 +82,22 @@ void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
 		     zab->is_staging ? zab->staged.base : zab->committed);
 }
 
-bool zab_may_count(const struct zab *zab)
+struct rights zab_rights(const struct zab *zab)
 {
-	if (zab->standing == ZAB_MEMBER || MUTATES(zab, ZAB_MUTATION_EMPTY_VOTES))
-		return true;
-	return zab->election.right != ELECTION_MEMBER && election_counts(&zab->election);
+	const struct digests *digests = &zab->digests;
+	unsigned conditions = (zab->has_torn_log ? RIGHTS_TORN_LOG : 0) |
+			      (zab->has_broken_log ? RIGHTS_BROKEN_LOG : 0) |
+			      (digests->disputed_since != 0 ? RIGHTS_ONCE_DISPUTED : 0) |
+			      (digests->is_contradicted ? RIGHTS_CONTRADICTED : 0) |
+			      (digests->is_disputed ? RIGHTS_DISPUTED : 0) |
+			      (zab_is_suspect(zab) ? RIGHTS_SUSPECT : 0);
+
+	return election_rights_of(&zab->election, zab->standing, conditions);
+}
+
+struct standing_traits zab_traits(const struct zab *zab)
+{
+	return standing_traits(zab->standing);
 }
 
 /* While the server lines change, a dispute can need the space of two old marks. */
@@ -181,7 +192,7 @@ static void install(struct zab *zab)
 		history_init(&zab->staged, 0);
 	}
 	zab->is_staging = false;
-	zab->needs_snapshot = false;
+	zab->has_broken_log = false;
 	zab->suspect = SUSPECT_NONE;
 	digests_note_new_tree(zab);
 }
@@ -223,7 +234,7 @@ static void read_voter_sets(struct zab *zab, struct jute_reader *reader)
 {
 	struct voter_sets voter_sets = voter_sets_read(reader);
 
-	if (zab->standing != ZAB_MEMBER && zab->standing != ZAB_FORMING)
+	if (!zab_traits(zab).is_of_ensemble)
 		return;
 	if (members_voter_count(&zab->committed_members) == 1)
 		voter_sets = voter_sets_of(&zab->committed_members);
@@ -256,7 +267,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	ASSERT(durable->accepted_epoch >= durable->current_epoch);
 	ASSERT(durable->base_zxid <= durable->tree_zxid);
 	ASSERT(durable->tree_zxid <= durable->committed_zxid);
-	ASSERT(durable->standing != ZAB_EMPTY ||
+	ASSERT(!standing_traits(durable->standing).is_blank ||
 	       (durable->current_epoch == 0 && durable->tree_zxid == 0));
 	zab->config = *config;
 	zab->config.members = zab->config.last_seen = (struct members){0};
@@ -279,7 +290,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	zab->delivered = durable->committed_zxid;
 	read_marks(zab, durable->marks);
 	zab->digest = durable->tree_digest;
-	if (durable->is_tree_wrong && durable->standing == ZAB_MEMBER)
+	if (durable->is_tree_wrong && zab_traits(zab).is_confirmed)
 		zab->suspect = SUSPECT_DRAINING;
 	history_init(&zab->history, durable->tree_zxid);
 	history_init(&zab->staged, 0);
@@ -380,7 +391,7 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	ASSERT(zab->committed <= zab->logged);
 	if (zab->logged == 0)
 		zab->suspect = SUSPECT_NONE; /* no leader would send a snapshot for that */
-	if (zab_is_alone(zab->standing))
+	if (zab_traits(zab).is_alone)
 		zab_mark_end(zab);
 	zab_trim(zab);
 	/* The configuration's transaction never came to the log, and so was not acknowledged here.
@@ -392,7 +403,7 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	zab->now_ms = now_ms;
 	zab->looking_since_ms = now_ms;
 	zab->destination.warn_at_ms = now_ms;
-	if (zab->has_torn_log)
+	if (zab_rights(zab).vote == RIGHTS_VOTES_LATE)
 		candidacy_abstain(&zab->election, now_ms);
 	zab_take_role(zab, ZAB_LOOKING, 0, false);
 	if (MUTATES(zab, ZAB_MUTATION_APPLY_TAIL_AT_RESTART)) {
@@ -607,7 +618,7 @@ void zab_epochs_durable(struct zab *zab)
 	zab->accepted_epoch = done.accepted_epoch;
 	zab->current_epoch = done.current_epoch;
 	zab->identity = done.identity;
-	if (zab->standing != ZAB_MEMBER)
+	if (!zab_traits(zab).is_confirmed)
 		zab->standing = done.standing;
 	if (done.is_install) {
 		zxid_t zxid = zab->staged.base;

@@ -319,7 +319,7 @@ struct zab {
 	bool is_staging;
 	struct history staged;
 	/* A leader's TRUNC asked for less than the tree holds: the next sync must be a SNAP. */
-	bool needs_snapshot;
+	bool has_broken_log;
 	enum suspect_phase suspect;
 
 	enum zab_state state;
@@ -466,8 +466,9 @@ zxid_t zab_appended(const struct zab *zab);
 void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn);
 void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
 		    enum zab_standing standing);
-/* Whether this server's promise counts: a member's, or in a formation (election_counts). */
-bool zab_may_count(const struct zab *zab);
+/* What this server may do, by its durable standing and its conditions. */
+struct rights zab_rights(const struct zab *zab);
+struct standing_traits zab_traits(const struct zab *zab);
 void zab_truncate(struct zab *zab, zxid_t zxid);
 /* Whether nothing is on its way to the disk. */
 bool zab_is_drained(const struct zab *zab);
@@ -519,8 +520,7 @@ void zab_take_over_marks(struct zab *zab, int64_t leader);
 /* Whether the transaction of a mark is in this server's history, as far as that is known. */
 enum marks_relation { MARKS_UNKNOWN, MARKS_SAME, MARKS_DIFFER };
 enum marks_relation zab_compare_mark(const struct zab *zab, const struct mark *mark);
-/* Whether what it holds was written without an ensemble, and no quorum has it. */
-bool zab_is_alone(enum zab_standing standing);
+
 /* The learner sid has data that this leader's ensemble doesn't have: says so, once. */
 void zab_keep_out(struct zab *zab, int64_t sid);
 /* Whether a learner's data, which ends at zxid, predates this ensemble's restore. Says so, once. */

@@ -6,6 +6,7 @@ unit_tests += \
 	%D%/test-election-withdraw \
 	%D%/test-election-rules \
 	%D%/test-history \
+	%D%/test-rights \
 	%D%/test-zab-codecs \
 	%D%/test-zab-deposed \
 	%D%/test-zab-digests \
