@@ -1,4 +1,5 @@
-/* What goes out: the queue of actions, and the packets and sentences in them. */
+#include "replica/zab/action.h"
+
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -200,4 +201,13 @@ void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *
 		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
 	else
 		zab_send_encoded(zab, link, blob_new_spooled(&zab->packets, encode(zab, packet)));
+}
+
+void zab_close_link(struct zab *zab, zab_link_t link, const char *why)
+{
+	struct zab_action *action = zab_emit(zab, ZAB_CLOSE, NULL);
+
+	action->link = link;
+	action->level = LOG_LEVEL_DEBUG;
+	action->why = why;
 }

@@ -1,11 +1,11 @@
 #include "replica/zab/contacts.h"
 
+#include "replica/zab/destination.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/patience.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/mem.h"
-
-/* So many heartbeats in a row must be missing before a server is called silent. */
-enum { HEARTBEATS_MISSED = 3 };
 
 static const struct contact nobody = {
 	.heard_ms = CONTACT_NEVER,
@@ -163,34 +163,4 @@ bool contacts_has_recent_vote(const struct zab *zab, const struct contact *conta
 		pause_ms = zab->election.resend_max_ms;
 	return contact->voted_ms != CONTACT_NEVER &&
 	       zab->now_ms - contact->voted_ms <= pause_ms + view_patience_ms(zab);
-}
-
-/* ---- heartbeats ---- */
-
-void contacts_repeat_vote(struct zab *zab)
-{
-	for (size_t i = 0; i < zab->contacts.count; i++) {
-		const struct contact *contact = &zab->contacts.items[i];
-
-		if (contact->has_heartbeat && contact->reach == ELECTION_REACHABLE &&
-		    election_find_peer(&zab->election, contact->sid))
-			election_repeat(&zab->election, contact->sid);
-	}
-}
-
-msec_t contacts_next_tick_ms(const struct zab *zab)
-{
-	msec_t first_ms = zab->looking_since_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
-
-	if (!zab->config.version || !zab->is_electing || !election_is_searching(&zab->election))
-		return INT64_MAX;
-	return first_ms > zab->contacts.heartbeat_at_ms ? first_ms : zab->contacts.heartbeat_at_ms;
-}
-
-void contacts_tick(struct zab *zab)
-{
-	if (zab->now_ms < contacts_next_tick_ms(zab))
-		return;
-	zab->contacts.heartbeat_at_ms = zab->now_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
-	contacts_repeat_vote(zab);
 }

@@ -12,10 +12,6 @@
 /*
  * What this server last heard of each other member, on any connection. Contacts outlast elections
  * and roles. They feed the view (zab/view.h) and the check of a new link (zab/destination.h).
- *
- * A server without a leader repeats its vote at growing intervals, up to a minute. That is too
- * rare to tell it from a frozen one, so it also repeats the vote at a steady rate to the peers
- * that have sent their version.
  */
 struct zab;
 
@@ -74,10 +70,5 @@ void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);
 /* Whether its last notification is recent enough to say what it does now. */
 bool contacts_has_recent_vote(const struct zab *zab, const struct contact *contact);
-
-/* Sends the current vote to the reachable voters that have sent their version. */
-void contacts_repeat_vote(struct zab *zab);
-void contacts_tick(struct zab *zab);
-msec_t contacts_next_tick_ms(const struct zab *zab);
 
 #endif

@@ -1,5 +1,8 @@
 #include "replica/zab/delivery.h"
 
+#include "replica/zab/action.h"
+#include "replica/zab/digests.h"
+#include "replica/zab/reconfig.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/number.h"
 

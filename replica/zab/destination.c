@@ -2,15 +2,16 @@
 
 #include <stdio.h>
 
+#include "replica/zab/action.h"
+#include "replica/zab/contacts.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/self.h"
+#include "replica/zab/strangers.h"
 #include "replica/zab/zab_impl.h"
 
 enum { WARN_EVERY_MS = 60000, ADVICE_MS = 5 * ZAB_KEPT_OUT_PAUSE_MS };
-
-uint64_t destination_own_process(const struct zab *zab)
-{
-	return zab->config.version ? zab->config.founding_id : 0;
-}
 
 static bool ids_differ(uint64_t a, uint64_t b)
 {
@@ -83,7 +84,7 @@ void destination_choose(struct zab *zab)
 
 	destination->wanted = (struct zab_name){
 		.ensemble_id = wanted_ensemble(zab),
-		.process_id = destination_own_process(zab) != 0 ? contact->name.process_id : 0,
+		.process_id = zab_own_process(zab) != 0 ? contact->name.process_id : 0,
 	};
 	destination->has_voted_id =
 		contact->name.process_id == DESTINATION_OLDER_PROCESS && !contact->may_get_new_id;
@@ -174,7 +175,7 @@ bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 
 bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info *info)
 {
-	return info->process_id == 0 && destination_own_process(zab) != 0 && !zab->is_master &&
+	return info->process_id == 0 && zab_own_process(zab) != 0 && !zab->is_master &&
 	       !zab->destination.is_reconfigured && info->sid != zab->config.myid &&
 	       members_is_voter(&zab->committed_members, info->sid) &&
 	       contacts_get(zab, info->sid)->name.process_id == 0;
@@ -184,7 +185,7 @@ bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info
 static bool is_misdirected(const struct zab *zab, const struct zab_learner_info *info)
 {
 	const struct zab_name own = {.ensemble_id = zab->lead.identity.id,
-				     .process_id = destination_own_process(zab)};
+				     .process_id = zab_own_process(zab)};
 
 	if (own.process_id == 0 || MUTATES(zab, ZAB_MUTATION_ADMIT_ANY_LEARNER))
 		return false;
@@ -211,7 +212,7 @@ bool destination_admits(struct zab *zab, struct learner *learner,
 	closing->level = next_log_level(zab);
 	closing->why = "this learner is refused: it belongs to another ensemble, unless one of the "
 		       "two servers has just restarted. Check the server lines on that host";
-	if (info->destination.process_id == destination_own_process(zab))
+	if (info->destination.process_id == zab_own_process(zab))
 		closing->why = "this learner has another history than this server: it stays "
 			       "out. " ZAB_STRANGER_ADVICE;
 	else if (destination_lacks_vote(zab, info))

@@ -51,9 +51,6 @@ struct destination {
 	msec_t warn_at_ms; /* The next warning is not logged before this time. */
 };
 
-/* The result is 0 if this server sends no process ID. */
-uint64_t destination_own_process(const struct zab *zab);
-
 /* Call this when the learner has chosen its leader or observer master. */
 void destination_choose(struct zab *zab);
 /* False: the LEADERINFO comes from a wrong server, and this learner leaves. */

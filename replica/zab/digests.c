@@ -1,38 +1,17 @@
 #include "replica/zab/digests.h"
 
+#include "replica/zab/action.h"
+#include "replica/zab/dispute.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_catch_up.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/suspect.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
 #include "src/zk/jute.h"
 
 enum { REPORT_SIZE = 40 };
-
-bool zab_has_diverged(const struct zab *zab)
-{
-	return zab->digests.is_disputed || zab->digests.is_contradicted || zab_is_suspect(zab);
-}
-
-/* ---- what is stored ---- */
-
-void digests_write(struct zab *zab, struct buf *marks)
-{
-	struct digests *digests = &zab->digests;
-
-	digests->is_contradiction_stored = digests->is_contradicted;
-	if (digests->disputed_since == 0 && !digests->is_contradicted)
-		return;
-	voter_sets_write_end(marks, &zab->voter_sets);
-	jute_write_long(marks, digests->disputed_since);
-	jute_write_long(marks, digests->opponent);
-	jute_write_boolean(marks, digests->is_contradicted);
-}
-
-/* Absent fields are read as 0. */
-void digests_read(struct digests *digests, struct jute_reader *marks)
-{
-	digests->disputed_since = jute_read_long(marks);
-	digests->opponent = jute_read_long(marks);
-	digests->is_contradicted = digests->is_contradiction_stored = jute_read_boolean(marks);
-	digests->is_disputed = digests->disputed_since != 0;
-}
 
 /* A contradiction can come and go with each transaction, so only a ping stores its end. */
 void digests_note_ping(struct zab *zab)
@@ -156,17 +135,6 @@ static int64_t find_opponent(const struct zab *zab)
 	return sid;
 }
 
-static void store_dispute(struct zab *zab, zxid_t since, int64_t opponent)
-{
-	struct digests *digests = &zab->digests;
-
-	if (digests->disputed_since != since || digests->opponent != opponent)
-		zab->has_new_mark = true;
-	digests->is_disputed = since != 0;
-	digests->disputed_since = since;
-	digests->opponent = opponent;
-}
-
 /* The absence of the other party settles nothing, unless it has been removed. */
 static bool has_opponent_yielded(const struct zab *zab)
 {
@@ -189,7 +157,7 @@ static void inherit_dispute(struct zab *zab)
 
 		if (report->digest == digests->own && report->disputed_since > 0 &&
 		    zab->base >= report->disputed_since && report->opponent != zab->config.myid)
-			store_dispute(zab, report->disputed_since, report->opponent);
+			dispute_store(zab, report->disputed_since, report->opponent);
 	}
 }
 
@@ -201,7 +169,7 @@ static void confirm(struct zab *zab)
 		zab_log(zab, LOG_LEVEL_INFO, "a quorum has confirmed this server's tree at 0x%llx",
 			(unsigned long long)digests->zxid);
 	digests->is_contradicted = digests->is_on_probation = false;
-	store_dispute(zab, 0, 0);
+	dispute_store(zab, 0, 0);
 	if (find_opponent(zab) == zab->vote.leader)
 		digests->ignored_epoch = zab->current_epoch;
 }
@@ -215,7 +183,7 @@ static void dispute(struct zab *zab)
 			"digest mismatch: the tree at 0x%llx differs from that of server %lld, and "
 			"it is not known which is right. " ZAB_WRONG_TREE_ADVICE,
 			(unsigned long long)digests->zxid, (long long)find_opponent(zab));
-	store_dispute(zab, digests->disputed_since ? digests->disputed_since : digests->zxid,
+	dispute_store(zab, digests->disputed_since ? digests->disputed_since : digests->zxid,
 		      find_opponent(zab));
 }
 
@@ -229,7 +197,7 @@ static void judge(struct zab *zab)
 	digests->is_disputed = digests->disputed_since != 0;
 	inherit_dispute(zab);
 	if (!is_opposed && has_opponent_yielded(zab))
-		store_dispute(zab, 0, 0);
+		dispute_store(zab, 0, 0);
 	if (has_quorum(zab, digests->own, digests->disputed_since))
 		confirm(zab);
 	else if (!digests->is_on_probation && has_any_quorum(zab, digests->disputed_since))
@@ -261,13 +229,13 @@ void digests_note_delivery(struct zab *zab)
 		zab_emit(zab, ZAB_MEASURE_TREE, NULL)->zxid = zab->delivered;
 }
 
-void zab_tree_measured(struct zab *zab, zxid_t zxid, uint64_t digest)
+void digests_take_own(struct zab *zab, zxid_t zxid, uint64_t digest)
 {
 	const struct digest_report own = {zab->config.myid, digest, zab->base,
 					  zab->digests.disputed_since, zab->digests.opponent};
 	struct digests *digests = &zab->digests;
 
-	if (zab->is_dead || !digests->is_open || zxid != digests->zxid)
+	if (!digests->is_open || zxid != digests->zxid)
 		return;
 	digests->own = digest;
 	digests->has_own = true;
@@ -277,7 +245,6 @@ void zab_tree_measured(struct zab *zab, zxid_t zxid, uint64_t digest)
 		judge(zab);
 	else if (zab->state == ZAB_FOLLOWING)
 		send_reports(zab, &own, 1);
-	zab_settle(zab);
 }
 
 void zab_set_contradicted(struct zab *zab, zxid_t zxid)
@@ -298,12 +265,6 @@ void digests_note_role(struct zab *zab)
 	/* The new leader may begin no round that would end the dispute. */
 	if (zab->is_serving && zab->state != ZAB_LEADING)
 		zab->digests.is_disputed = false;
-}
-
-void digests_note_new_tree(struct zab *zab)
-{
-	zab->digests.is_contradicted = false;
-	store_dispute(zab, 0, 0);
 }
 
 /* ---- a learner ---- */

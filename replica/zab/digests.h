@@ -65,13 +65,8 @@ struct digests {
 	uint32_t ignored_epoch; /* its leader was outvoted, so its digests mean nothing */
 };
 
-/* A dispute is stored after the voter sets: long since | long opponent | bool contradicted. */
-void digests_write(struct zab *zab, struct buf *marks);
-void digests_read(struct digests *digests, struct jute_reader *marks);
-
 void digests_note_ping(struct zab *zab);
 void digests_note_role(struct zab *zab);
-void digests_note_new_tree(struct zab *zab);
 /* Call this whenever zab->delivered has advanced while awaits_zxid is set. */
 void digests_note_delivery(struct zab *zab);
 void digests_take_from_leader(struct zab *zab, const struct zab_packet *packet);
@@ -79,5 +74,7 @@ void digests_take_from_learner(struct zab *zab, struct learner *learner,
 			       const struct zab_packet *packet);
 /* An established leader ends or begins a round. False: there is nothing to do. */
 bool digests_advance(struct zab *zab);
+/* The application has answered ZAB_MEASURE_TREE. */
+void digests_take_own(struct zab *zab, zxid_t zxid, uint64_t digest);
 
 #endif

@@ -1,5 +1,10 @@
 #include "replica/zab/duplicate.h"
 
+#include "replica/zab/action.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/patience.h"
 #include "replica/zab/zab_impl.h"
 
 /* This is neither a zxid nor the number of a round (leader_sync.c). */

@@ -1,5 +1,12 @@
 #include "replica/zab/handover.h"
 
+#include "replica/zab/action.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/handover_obstacles.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/self.h"
+#include "replica/zab/slow_disk.h"
+#include "replica/zab/view.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 #include "src/zk/ensemble_text.h"
@@ -22,59 +29,6 @@ static void follow_target(struct zab *zab, int64_t target)
 	zab->is_handed_over = true;
 	zab_leave(zab, LOG_LEVEL_INFO, "the leadership is handed over to server %lld",
 		  (long long)target);
-}
-
-/* ---- who can take over ---- */
-
-static bool takes_part(const struct zab *zab, const struct ensemble_member *member)
-{
-	const struct learner *learner = leader_find_server(zab, member->sid);
-
-	return member->sid == zab->config.myid ||
-	       (learner && learner->has_extensions && learner->is_voter);
-}
-
-static bool is_changing(const struct zab *zab)
-{
-	return zab->lead.handover.phase != HANDOVER_NONE || zab_last_seen(zab) ||
-	       zab->lead.successor != zab->config.myid;
-}
-
-static enum ensemble_obstacle obstacle_of(const struct zab *zab,
-					  const struct ensemble_member *member, bool has_quorum)
-{
-	if (member->role == ENSEMBLE_OBSERVER ||
-	    !members_may_lead(&zab->committed_members, member->sid))
-		return ENSEMBLE_HAS_NO_VOTE;
-	if (member->state != ENSEMBLE_IN_SYNC)
-		return ENSEMBLE_IS_NOT_IN_SYNC;
-	if (!takes_part(zab, member))
-		return ENSEMBLE_IS_TOO_OLD;
-	if (is_changing(zab))
-		return ENSEMBLE_IS_CHANGING;
-	return has_quorum ? ENSEMBLE_NO_OBSTACLE : ENSEMBLE_LACKS_QUORUM;
-}
-
-/* The server absent, which may be ZAB_NOBODY, does not count. */
-static bool does_quorum_take_part(const struct zab *zab, const struct ensemble_view *view,
-				  int64_t absent)
-{
-	struct zab_voters voters;
-
-	zab_voters_init(zab, &voters);
-	for (size_t i = 0; i < view->member_count; i++)
-		if (view->members[i].state == ENSEMBLE_IN_SYNC && view->members[i].sid != absent &&
-		    takes_part(zab, &view->members[i]))
-			zab_voters_add(&voters, view->members[i].sid);
-	return zab_is_quorum(zab, &voters);
-}
-
-void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view)
-{
-	bool has_quorum = does_quorum_take_part(zab, view, ZAB_NOBODY);
-
-	for (size_t i = 0; i < view->member_count; i++)
-		view->members[i].obstacle = obstacle_of(zab, &view->members[i], has_quorum);
 }
 
 /* ---- the leader ---- */
@@ -130,7 +84,7 @@ static const struct learner *find_relief(const struct zab *zab, int64_t absent)
 	bool has_quorum;
 
 	view_take(zab, &view);
-	has_quorum = does_quorum_take_part(zab, &view, absent);
+	has_quorum = handover_has_quorum(zab, &view, absent);
 	leader_for_each(zab, learner)
 	{
 		if (has_quorum && (!best || learner->acked > best->acked) &&
@@ -147,7 +101,7 @@ static void begin_if_disk_is_slow(struct zab *zab)
 {
 	const struct learner *target;
 
-	if (!zab->config.version || !slow_disk_is_due(zab) || is_changing(zab))
+	if (!zab->config.version || !slow_disk_is_due(zab) || handover_is_changing(zab))
 		return;
 	target = find_relief(zab, zab->config.myid);
 	zab_log(zab, LOG_LEVEL_WARN,
@@ -168,7 +122,7 @@ static void begin_if_unreadable(struct zab *zab)
 	struct handover *handover = &zab->lead.handover;
 	const struct learner *target;
 
-	if (!zab->config.version || !handover->is_unreadable || is_changing(zab))
+	if (!zab->config.version || !handover->is_unreadable || handover_is_changing(zab))
 		return;
 	handover->is_unreadable = false;
 	handover->unreadable_rest_ms = zab->now_ms + UNREADABLE_REST_MS;
@@ -180,7 +134,7 @@ static void begin_if_unreadable(struct zab *zab)
 }
 
 /* A learner passes the request on, if its leader has shown that it knows handovers. */
-static void request(struct zab *zab, int64_t target)
+void handover_request(struct zab *zab, int64_t target)
 {
 	if (!zab->is_serving || !zab->config.version)
 		return;
@@ -188,14 +142,6 @@ static void request(struct zab *zab, int64_t target)
 		begin(zab, target, false);
 	else if (zab->view.told.member_count > 0)
 		send(zab, zab->follow.link, ZAB_HANDOVER_REQUEST, target);
-}
-
-void zab_hand_over(struct zab *zab, int64_t target)
-{
-	if (zab->is_dead)
-		return;
-	request(zab, target);
-	zab_settle(zab);
 }
 
 void handover_take_from_learner(struct zab *zab, const struct learner *learner,
@@ -206,7 +152,7 @@ void handover_take_from_learner(struct zab *zab, const struct learner *learner,
 	if (learner->phase != LEARNER_SYNCED || !learner->has_extensions)
 		return;
 	if (packet->type == ZAB_HANDOVER_REQUEST)
-		request(zab, packet->zxid);
+		handover_request(zab, packet->zxid);
 	else if (handover->phase == HANDOVER_OFFERING && learner->link == handover->link)
 		enter(zab, HANDOVER_LINGERING);
 }

@@ -55,9 +55,6 @@ struct handover {
 	msec_t unreadable_rest_ms; /* Before this time, further calls are ignored. */
 };
 
-/* Of a leader: sets the obstacle of each member, whose state is known. */
-void handover_find_obstacles(const struct zab *zab, struct ensemble_view *view);
-
 void handover_take_from_learner(struct zab *zab, const struct learner *learner,
 				const struct zab_packet *packet);
 void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet);
@@ -65,5 +62,7 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 bool handover_advance(struct zab *zab);
 /* Of the target, at the end of every event. */
 void handover_answer_offer(struct zab *zab);
+/* See zab_hand_over. */
+void handover_request(struct zab *zab, int64_t target);
 
 #endif

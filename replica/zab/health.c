@@ -3,6 +3,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "replica/zab/destination.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/suspect.h"
+#include "replica/zab/view.h"
+#include "replica/zab/waiting.h"
 #include "replica/zab/zab_impl.h"
 
 #define MANUAL "zkfsd-operations(7)"
@@ -93,11 +98,6 @@ static bool is_finding(const struct zab *zab, enum ensemble_state state)
 	return zab->is_serving || (state != ENSEMBLE_LOOKING && state != ENSEMBLE_SYNCING);
 }
 
-bool health_is_miscast(const struct ensemble_member *member)
-{
-	return member->is_voter && member->role == ENSEMBLE_OBSERVER;
-}
-
 static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 {
 	struct buf who;
@@ -116,7 +116,7 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 	}
 	buf_release(&who);
 	for (size_t i = 0; i < view->member_count; i++)
-		if (health_is_miscast(&view->members[i]))
+		if (view_is_miscast(&view->members[i]))
 			ensemble_advise(
 				view,
 				"Server %lld is a voter, but runs as an observer, so it is part "

@@ -11,7 +11,4 @@ struct zab;
  */
 void health_describe(const struct zab *zab, struct ensemble_view *view);
 
-/* Whether a voter runs as an observer, because its own configuration says so. */
-bool health_is_miscast(const struct ensemble_member *member);
-
 #endif

@@ -1,5 +1,10 @@
 #include "replica/zab/heartbeat.h"
 
+#include "replica/zab/action.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_sync.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
 
 /* A learner reads its sockets for this long before it believes that they are empty. */

@@ -1,5 +1,6 @@
 #include "replica/zab/large_txn.h"
 
+#include "replica/zab/contacts.h"
 #include "replica/zab/zab_impl.h"
 
 /* Releases before 1.0.0 send no version. */

@@ -1,83 +1,27 @@
-/*
- * A leader whose epoch is established: proposals go out, acks come in, what a quorum has is
- * committed, and who stays silent is dropped. Without a quorum, or a log that takes what is
- * proposed, the leader steps down.
- *
- * A learner between NEWLEADER and UPTODATE gets proposals, but the commits of
- * that while only behind UPTODATE: servers before 3.8.7 drop the connection on an
- * earlier one (ZOOKEEPER-4394), and under load would never be done. A learner that is behind
- * has no part in the broadcast (leader_feed.c).
- */
+#include "replica/zab/leader_broadcast.h"
+
+#include "replica/zab/action.h"
+#include "replica/zab/announce.h"
+#include "replica/zab/delivery.h"
+#include "replica/zab/digests.h"
+#include "replica/zab/duplicate.h"
+#include "replica/zab/handover.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_catch_up.h"
+#include "replica/zab/leader_feed.h"
+#include "replica/zab/leader_inform.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/leader_sync.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/reconfig.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
-#include "src/zk/jute.h"
 
 /* ---- commits ---- */
-
-/* By the newest configuration; a follower that observers follow has it from its leader. */
-static int64_t successor_of(const struct zab *zab)
-{
-	return zab->is_master ? zab->follow.named : zab->lead.successor;
-}
-
-/* The commit of a reconfig begins with who leads by it; an observer's has the transaction behind.
- */
-static void commit_reconfig(struct zab *zab, const struct learner *learner,
-			    const struct history_entry *entry)
-{
-	struct zab_packet packet = zab_plain(
-		learner->is_observer ? ZAB_INFORMANDACTIVATE : ZAB_COMMITANDACTIVATE, entry->zxid);
-	struct buf data;
-
-	buf_init(&data, SIZE_MAX);
-	jute_write_long(&data, successor_of(zab));
-	if (learner->is_observer)
-		buf_append(&data, entry->txn->bytes, entry->txn->size);
-	packet.data = buf_bytes(&data);
-	zab_send_packet(zab, learner->link, &packet);
-	buf_release(&data);
-}
-
-void leader_inform_one(struct zab *zab, struct learner *learner, const struct history_entry *entry)
-{
-	if (zab_is_reconfig(zab, entry->txn))
-		commit_reconfig(zab, learner, entry);
-	else if (learner->is_observer)
-		zab_send_txn(zab, learner->link, ZAB_INFORM, entry->zxid, entry->txn);
-	else
-		zab_send_txn(zab, learner->link, ZAB_COMMIT, entry->zxid, NULL);
-	learner->informed = entry->zxid;
-	if (!learner->is_observer)
-		return;
-	ASSERT(entry->zxid > learner->sent);
-	learner->sent = entry->zxid;
-}
-
-/*
- * COMMIT or INFORM to all that are up to date, in their order. is_covered: the next packet is a
- * later commit. A zkfsd takes that for all before it; Apache's follower needs each one.
- */
-static void inform_all(struct zab *zab, const struct history_entry *entry, bool is_covered)
-{
-	zab->lead.informed = entry->zxid;
-	leader_for_each(zab, learner)
-	{
-		if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)
-			continue;
-		if (is_covered && learner->has_extensions && !learner->is_observer)
-			continue;
-		leader_inform_one(zab, learner, entry);
-		ASSERT(entry->zxid <= learner->sent);
-	}
-}
-
-void leader_inform(struct zab *zab, zxid_t known_before)
-{
-	size_t end = history_after(&zab->history, zab->known);
-
-	for (size_t i = history_after(&zab->history, known_before); i < end; i++)
-		inform_all(zab, history_at(&zab->history, i), false);
-}
 
 static zxid_t own_ack(const struct zab *zab)
 {
@@ -103,18 +47,6 @@ static void add_ackers(const struct zab *zab, zxid_t zxid, struct zab_voters *vo
 	}
 }
 
-/* Whether the former configuration has a say in what comes next. */
-static bool needs_former(const struct zab *zab)
-{
-	return zab->known < zab->lead.former_until;
-}
-
-bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters)
-{
-	return zab_is_quorum(zab, voters) &&
-	       (!needs_former(zab) || zab_voters_are_quorum_of(voters, &zab->former_members));
-}
-
 static bool is_acked(const struct zab *zab, zxid_t zxid)
 {
 	zxid_t until = zab->lead.former_until < zxid ? zab->lead.former_until : zxid;
@@ -123,7 +55,7 @@ static bool is_acked(const struct zab *zab, zxid_t zxid)
 	add_ackers(zab, zxid, &voters);
 	if (!zab_is_quorum(zab, &voters))
 		return false;
-	if (!needs_former(zab))
+	if (!leader_needs_former(zab))
 		return true;
 	add_ackers(zab, until, &voters);
 	return zab_voters_are_quorum_of(&voters, &zab->former_members);
@@ -209,16 +141,11 @@ static bool commit_some(struct zab *zab)
 		const struct history_entry *entry = history_at(&zab->history, i);
 
 		leader_sync_before_commit(zab, entry->zxid);
-		inform_all(zab, entry, i + 1 < to && !leader_sync_is_waiting(zab));
+		leader_inform_all(zab, entry, i + 1 < to && !leader_sync_is_waiting(zab));
 	}
 	zab_advance(zab);
 	leader_sync_advance(zab);
 	return true;
-}
-
-bool leader_awaits_commit(const struct zab *zab)
-{
-	return zab->known < zab_appended(zab);
 }
 
 void leader_commit(struct zab *zab)
@@ -232,37 +159,7 @@ void leader_commit(struct zab *zab)
 		zab_leave(zab, LOG_LEVEL_INFO, "epoch %u has no zxids left", zab->lead.epoch);
 }
 
-/* ---- UPTODATE ---- */
-
-/* A PROPOSAL that is not acked for syncLimit ends the connection (LearnerHandler.SyncLimitCheck).
- */
-void leader_watch_acks(struct zab *zab, struct learner *learner)
-{
-	if (learner->is_observer || learner->phase != LEARNER_SYNCED)
-		return;
-	if (learner->acked >= learner->sent) {
-		learner->watched = 0;
-	} else if (learner->watched == 0 || learner->acked >= learner->watched) {
-		learner->watched = learner->sent;
-		learner->watched_until_ms = zab->now_ms + zab_sync_limit_ms(zab);
-	}
-}
-
-void leader_uptodate(struct zab *zab, struct learner *learner)
-{
-	struct zab_packet packet = zab_plain(ZAB_UPTODATE, -1);
-
-	zab_send_packet(zab, learner->link, &packet);
-	learner->phase = LEARNER_SYNCED;
-	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
-	leader_sync_ask(zab, learner);
-	if (learner->heartbeat.is_wanted)
-		zab->lead.heartbeat_at_ms = zab->now_ms;
-	zab->digests.is_due = true;
-	view_gain_learner(zab, learner);
-	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
-		(long long)learner->sid, (unsigned long long)leader_committed(zab));
-}
+/* ---- the epoch begins ---- */
 
 void leader_established(struct zab *zab)
 {
@@ -287,13 +184,11 @@ void leader_established(struct zab *zab)
 
 /* ---- proposals ---- */
 
-void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
+void leader_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
 	ASSERT(zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED);
-	ASSERT(zxid == zab_next_zxid(zab));
+	ASSERT(zxid == zab->lead.proposed + 1);
 	ASSERT(zxid_counter(zxid) < UINT32_MAX);
-	if (zab->is_dead)
-		return;
 	leader_for_each(zab, learner)
 	{
 		if (learner->is_observer || learner->phase < LEARNER_SYNCING ||
@@ -311,25 +206,6 @@ void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 	leader_check_lag(zab);
 	if (MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED))
 		leader_commit(zab);
-	zab_settle(zab);
-}
-
-void leader_check_lag(struct zab *zab)
-{
-	size_t size_max = zab->config.pinned_size_max;
-
-	if (history_size_after(&zab->history, zab->history.base) <= size_max)
-		return;
-	leader_for_each(zab, learner)
-	{
-		if (learner->phase == LEARNER_SYNCED && !learner->feed.is_behind &&
-		    history_size_after(&zab->history,
-				       learner->is_observer ? learner->informed : learner->acked) >
-			    size_max)
-			leader_drop(zab, learner, LOG_LEVEL_WARN, "is more than %zu bytes behind",
-				    size_max);
-	}
-	zab_trim(zab);
 }
 
 /* ---- what learners send ---- */

@@ -1,35 +1,18 @@
-/* How a leader brings one learner to its own state: DIFF, TRUNC or SNAP, and then NEWLEADER. */
+#include "replica/zab/leader_catch_up.h"
+
+#include "replica/zab/action.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/large_txn.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_feed.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/lineage.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/self.h"
+#include "replica/zab/strangers.h"
+#include "replica/zab/suspect.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
-
-zxid_t leader_committed(const struct zab *zab)
-{
-	return zab->known > zab->lead.history ? zab->known : zab->lead.history;
-}
-
-static void send_newleader(struct zab *zab, struct learner *learner)
-{
-	struct zab_packet packet = zab_plain(ZAB_NEWLEADER, zxid_make(zab->lead.epoch, 0));
-	/* A learner takes that for committed at UPTODATE. What is proposed in this epoch it gets as
-	 * a transaction. */
-	const struct members *members =
-		zab->lead.phase == LEAD_ESTABLISHED && !MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY)
-			? &zab->committed_members
-			: zab_newest_members(zab);
-
-	packet.data = bytes_of(members->text, members->text_size);
-	zab_send_packet(zab, learner->link, &packet);
-}
-
-void leader_send_newleader(struct zab *zab, struct learner *learner)
-{
-	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || !learner->has_snapshot)
-		send_newleader(zab, learner);
-	learner->phase = LEARNER_SYNCING;
-	heartbeat_send(zab, learner);
-}
 
 /* The learner has everything up to zxid, which may be that of no transaction: epoch, 0. */
 static void send_history(struct zab *zab, struct learner *learner, zxid_t zxid)
@@ -60,7 +43,7 @@ static void sync_by(struct zab *zab, struct learner *learner, enum zab_packet_ty
 static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 {
 	if (MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP))
-		send_newleader(zab, learner);
+		leader_send_newleader(zab, learner);
 	learner->phase = LEARNER_SNAPSHOT;
 	learner->has_snapshot = true;
 	learner->informed = zab->tree;

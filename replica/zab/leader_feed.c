@@ -1,94 +1,26 @@
-/*
- * How a leader sends a learner the committed transactions that it lacks, however many there are.
- *
- * A learner that lacks more than one batch is behind: the broadcast skips it, and it gets the
- * next batch whenever its link has drained. The batches come from three sources:
- *
- *	its backlog	what the history held when it fell behind; the log may not have all of that
- *	the log		what came later and has left the history; the driver keeps it on disk
- *	the history	the rest
- *
- * The handshake goes on between the batches, in the order that costs each kind of learner bounded
- * memory:
- *
- *  - A learner holds everything before NEWLEADER in memory. So NEWLEADER comes as soon as it has
- *    the history as it was when it asked, like a learner that synchronized then and is slow since.
- *    Only Apache's servers apply what follows a SNAP at once, and get NEWLEADER last.
- *  - A learner with extensions applies commits between NEWLEADER and UPTODATE, and gets UPTODATE
- *    with the last batch. Others get it when they have acknowledged NEWLEADER, and serve while
- *    they catch up. Answers to their requests then wait for their place among the commits.
- */
-#include <stdlib.h>
+#include "replica/zab/leader_feed.h"
 
+#include "replica/zab/action.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_answers.h"
+#include "replica/zab/leader_inform.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/leader_sync.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
-#include "src/base/mem.h"
-
-struct held_answer {
-	struct list link;
-	zxid_t after; /* the last commit that the broadcast had sent before it */
-	struct blob *packet;
-};
 
 static msec_t patience_ms(const struct zab *zab)
 {
 	return zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
 }
 
-/* ---- answers that wait ---- */
-
-static void free_answer(struct feed *feed, struct held_answer *answer)
-{
-	feed->answers_size -= sizeof(*answer) + answer->packet->size;
-	list_remove(&answer->link);
-	blob_unref(answer->packet);
-	free(answer);
-}
-
-void leader_answer(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
-{
-	struct feed *feed = &learner->feed;
-	struct held_answer *answer;
-
-	/* A batch may have brought every commit, although the learner is still behind. */
-	if (!feed->is_behind || learner->informed >= zab->lead.informed) {
-		zab_send_packet(zab, learner->link, packet);
-		return;
-	}
-	answer = mem_alloc(sizeof(*answer));
-	answer->after = zab->lead.informed;
-	answer->packet = zab_encode(zab, packet);
-	list_append(&feed->answers, &answer->link);
-	feed->answers_size += sizeof(*answer) + answer->packet->size;
-}
-
-static void send_answers(struct zab *zab, struct learner *learner)
-{
-	list_for_each_safe (&learner->feed.answers, at) {
-		struct held_answer *answer = list_item(at, struct held_answer, link);
-
-		if (answer->after > learner->informed)
-			return;
-		zab_send_encoded(zab, learner->link, blob_ref(answer->packet));
-		free_answer(&learner->feed, answer);
-	}
-}
-
 /* ---- the backlog ---- */
-
-void leader_feed_init(struct feed *feed)
-{
-	*feed = (struct feed){0};
-	list_init(&feed->answers);
-}
-
-void leader_feed_release(struct feed *feed)
-{
-	history_release(&feed->backlog);
-	list_for_each_safe (&feed->answers, at)
-		free_answer(feed, list_item(at, struct held_answer, link));
-}
 
 void leader_fall_behind(struct zab *zab, struct learner *learner)
 {
@@ -151,7 +83,7 @@ static void send_committed(struct zab *zab, struct learner *learner,
 	} else {
 		leader_inform_one(zab, learner, entry);
 	}
-	send_answers(zab, learner);
+	leader_send_answers(zab, learner);
 }
 
 static size_t size_of_lacking(const struct zab *zab, const struct learner *learner)
@@ -189,7 +121,7 @@ static void join_broadcast(struct zab *zab, struct learner *learner)
 	const struct history *history = &zab->history;
 
 	learner->informed = leader_committed(zab);
-	send_answers(zab, learner);
+	leader_send_answers(zab, learner);
 	for (size_t i = history_after(history, learner->sent);
 	     !learner->is_observer && i < history->count; i++) {
 		learner->sent = history_at(history, i)->zxid;
@@ -210,6 +142,44 @@ static void ask_for_batch(struct zab *zab, const struct learner *learner)
 }
 
 /* ---- the handshake ---- */
+
+void leader_send_newleader(struct zab *zab, struct learner *learner)
+{
+	struct zab_packet packet = zab_plain(ZAB_NEWLEADER, zxid_make(zab->lead.epoch, 0));
+	/* A learner takes that for committed at UPTODATE. What is proposed in this epoch it gets as
+	 * a transaction. */
+	const struct members *members =
+		zab->lead.phase == LEAD_ESTABLISHED && !MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY)
+			? &zab->committed_members
+			: zab_newest_members(zab);
+
+	packet.data = bytes_of(members->text, members->text_size);
+	zab_send_packet(zab, learner->link, &packet);
+}
+
+static void await_newleader_ack(struct zab *zab, struct learner *learner)
+{
+	if (!MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_SNAP) || !learner->has_snapshot)
+		leader_send_newleader(zab, learner);
+	learner->phase = LEARNER_SYNCING;
+	heartbeat_send(zab, learner);
+}
+
+static void send_uptodate(struct zab *zab, struct learner *learner)
+{
+	struct zab_packet packet = zab_plain(ZAB_UPTODATE, -1);
+
+	zab_send_packet(zab, learner->link, &packet);
+	learner->phase = LEARNER_SYNCED;
+	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
+	leader_sync_ask(zab, learner);
+	if (learner->heartbeat.is_wanted)
+		zab->lead.heartbeat_at_ms = zab->now_ms;
+	zab->digests.is_due = true;
+	view_gain_learner(zab, learner);
+	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
+		(long long)learner->sid, (unsigned long long)leader_committed(zab));
+}
 
 static bool applies_before_newleader(const struct zab *zab, const struct learner *learner)
 {
@@ -247,7 +217,7 @@ void leader_feed(struct zab *zab, struct learner *learner)
 
 	ASSERT(learner->phase == LEARNER_HISTORY || learner->phase >= LEARNER_ACKED);
 	if (learner->phase == LEARNER_ACKED && (is_last || !learner->has_extensions)) {
-		leader_uptodate(zab, learner);
+		send_uptodate(zab, learner);
 		expect_gain(zab, learner);
 	}
 	if (learner->phase != LEARNER_SYNCED)
@@ -259,7 +229,7 @@ void leader_feed(struct zab *zab, struct learner *learner)
 		leader_fall_behind(zab, learner);
 	leader_watch_acks(zab, learner);
 	if (learner->phase == LEARNER_HISTORY && (is_last || is_newleader_due(zab, learner)))
-		leader_send_newleader(zab, learner);
+		await_newleader_ack(zab, learner);
 	else if (!is_last)
 		ask_for_batch(zab, learner);
 	zab_trim(zab);

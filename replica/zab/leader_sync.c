@@ -1,24 +1,11 @@
-/*
- * A leader's answers to syncs: when they may leave, and where they stand among the commits.
- *
- * A leader that has been replaced may not know it yet, and lacks what its successor has committed.
- * So it answers a sync only after a quorum has shown, later than the sync arrived, that it still
- * follows. No successor can have been established before that, since its quorum has a server in
- * common with this one. There are two proofs, and neither needs a clock:
- *
- *  - A quorum has acknowledged a transaction that was proposed after the sync.
- *  - A quorum has answered a PING that was sent after the sync. Every follower copies the zxid
- *    field of a PING into its answer and makes no other use of it (Learner.ping), so these PINGs
- *    carry the number of their round there, negated. Syncs have one round in flight at a time, and
- *    those that arrive meanwhile share the next. Each heartbeat begins a round too (heartbeat.h).
- *
- * Apache's learners keep all requests that they have forwarded in one queue, and hang unless the
- * answers come in that order (CommitProcessor.run). So a SYNC leaves after the commit of everything
- * that was proposed before the sync, and before the commit of anything later. Such a later commit
- * is the first of the two proofs, so no commit ever waits for a round.
- */
+#include "replica/zab/leader_sync.h"
+
 #include <string.h>
 
+#include "replica/zab/action.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader_answers.h"
+#include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/mem.h"
 
@@ -69,7 +56,7 @@ static void answer_first(struct zab *zab)
 		if (sync->link == ZAB_LINK_NONE)
 			zab_emit(zab, ZAB_RECEIVED, NULL)->packet = packet;
 		else
-			zab_send(zab, sync->link, &packet);
+			leader_answer(zab, sync->link, &packet);
 	}
 }
 

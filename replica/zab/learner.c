@@ -1,23 +1,25 @@
-/*
- * A learner until UPTODATE (Apache's Learner.registerWithLeader and syncWithLeader):
- *
- *	CONNECTING  -> FOLLOWERINFO or OBSERVERINFO
- *	INFO        LEADERINFO: its epoch becomes our acceptedEpoch
- *	ACCEPTING   that is durable -> ACKEPOCH
- *	PROMISED    DIFF, TRUNC, or SNAP and
- *	SNAPSHOT    its stream
- *	HISTORY     transactions are appended as they come; NEWLEADER
- *	STORING     all of them, then currentEpoch, are durable -> ACK
- *	ACKED       UPTODATE: all of this is committed, and delivered
- *	BROADCAST   learner_broadcast.c
- *
- * Nothing of a sync is delivered before UPTODATE, as a leader that never comes to
- * that has committed nothing. The exception is a commit of the new epoch after
- * NEWLEADER: a learner that is far behind gets many, and can't hold them all.
- */
+#include "replica/zab/learner.h"
+
 #include <limits.h>
 
+#include "replica/zab/action.h"
+#include "replica/zab/announce.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/delivery.h"
+#include "replica/zab/destination.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/learner_broadcast.h"
+#include "replica/zab/lineage.h"
+#include "replica/zab/master.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/reconfig.h"
+#include "replica/zab/self.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/strangers.h"
+#include "replica/zab/suspect.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
@@ -223,7 +225,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.config_version = zab_told_version(zab),
 		.version = bytes_of_text(zab->config.version),
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
-		.process_id = destination_own_process(zab),
+		.process_id = zab_own_process(zab),
 		.destination = zab->destination.wanted,
 		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
 	};

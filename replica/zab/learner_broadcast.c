@@ -1,7 +1,14 @@
-/*
- * What a leader sends again and again: transactions, at any time of the sync and
- * afterwards; pings.
- */
+#include "replica/zab/learner_broadcast.h"
+
+#include "replica/zab/action.h"
+#include "replica/zab/delivery.h"
+#include "replica/zab/digests.h"
+#include "replica/zab/handover.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/leader_inform.h"
+#include "replica/zab/master.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"

@@ -1,9 +1,10 @@
-/*
- * Observer masters (Apache's ObserverMaster): followers that observers follow, so that these are no
- * load for the leader. To its observers a follower is what an established leader is: it brings each
- * to its state, and informs them of what is committed. It proposes nothing, and waits for no acks.
- */
+#include "replica/zab/master.h"
+
+#include "replica/zab/action.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/leader_inform.h"
+#include "replica/zab/leader_links.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 

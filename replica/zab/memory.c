@@ -1,5 +1,8 @@
 #include "replica/zab/memory.h"
 
+#include "replica/zab/contacts.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
 
 typedef int64_t limit_fn(const struct ensemble_capacity *capacity);

@@ -1,4 +1,6 @@
-/* Sets of voters, and which of them are a quorum (QuorumVerifier). */
+#include "replica/zab/quorum.h"
+
+#include "replica/zab/lead.h"
 #include "replica/zab/zab_impl.h"
 
 void zab_voters_init(const struct zab *zab, struct zab_voters *voters)
@@ -54,6 +56,32 @@ static bool is_last_seen_newer(const struct zab *zab)
 	return zab->last_seen_members.version > zab->committed_members.version;
 }
 
+const struct members *zab_newest_members(const struct zab *zab)
+{
+	return is_last_seen_newer(zab) ? &zab->last_seen_members : &zab->committed_members;
+}
+
+const struct members *zab_members(const struct zab *zab)
+{
+	return &zab->committed_members;
+}
+
+const struct members *zab_last_seen(const struct zab *zab)
+{
+	const struct members *newest = zab_newest_members(zab);
+
+	return newest == &zab->committed_members ? NULL : newest;
+}
+
+const char *zab_line_of(const struct zab *zab, int64_t sid)
+{
+	const struct member *member = members_find(zab_newest_members(zab), sid);
+
+	if (!member)
+		member = members_find(&zab->committed_members, sid);
+	return member ? member->address : "(removed)";
+}
+
 bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters)
 {
 #ifdef WITH_MUTATIONS
@@ -77,6 +105,13 @@ bool zab_voters_are_quorum_of(const struct zab_voters *voters, const struct memb
 	return members_is_quorum(members, has_voter, voters);
 }
 
+bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters)
+{
+	return zab_is_quorum(zab, voters) &&
+	       (!leader_needs_former(zab) ||
+		zab_voters_are_quorum_of(voters, &zab->former_members));
+}
+
 int64_t zab_tolerated_failures(const struct zab *zab, const struct zab_voters *voters)
 {
 	size_t margin = members_quorum_margin(&zab->committed_members, has_voter, voters);
@@ -89,6 +124,24 @@ bool zab_is_voter(const struct zab *zab, int64_t sid)
 {
 	return members_is_voter(&zab->committed_members, sid) ||
 	       (is_last_seen_newer(zab) && members_is_voter(&zab->last_seen_members, sid));
+}
+
+bool zab_counts(const struct zab *zab, const struct learner *learner)
+{
+	/* An observer that has not seen what was proposed: it comes back as a voter when
+	 * NEWLEADER has told it. */
+	bool is_late = !members_is_voter(&zab->committed_members, learner->sid);
+
+	return zab_is_voter(zab, learner->sid) && (!learner->is_observer || is_late);
+}
+
+enum zab_state zab_learner_role(const struct zab *zab)
+{
+	const struct member *self = members_find(&zab->committed_members, zab->config.myid);
+
+	/* A server that is no member follows without a vote, as one does that is to join. */
+	return self && self->is_observer && !zab_is_voter(zab, zab->config.myid) ? ZAB_OBSERVING
+										 : ZAB_FOLLOWING;
 }
 
 /* A configuration that reconfig maintains is its own voter set, in case its files get lost. */

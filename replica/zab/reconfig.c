@@ -1,24 +1,10 @@
-/*
- * The ensemble's configuration changes by a transaction, the reconfig (Apache's
- * QuorumPeer.processReconfig):
- *
- *	appended    it is the last seen one: whatever is proposed from there on, and every
- *	            election, needs a quorum of it, too
- *	delivered   it is the committed one: roles and the leader follow from it
- *
- * What was proposed between the two needs both quorums to the end: those that acknowledge it may
- * not know yet that the new one is committed.
- *
- * A leader tells its last seen one in NEWLEADER; its learners take it over, and it is
- * committed with the epoch. The first configuration, version 0, is no transaction: the first
- * epoch that is established gives it the version of its beginning.
- *
- * Whoever leads no more by a new configuration names in its commit who has most of what is
- * proposed: all follow that server without an election, and the leader goes last.
- */
+#include "replica/zab/reconfig.h"
+
+#include "replica/zab/action.h"
 #include "replica/zab/election_votes.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
-#include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/zk/jute.h"
 #include "src/zk/opcode.h"
@@ -44,25 +30,10 @@ bool zab_read_reconfig(const struct blob *txn, struct members *ret_members)
 	return !reader.error && members_parse(text, ret_members) == 0;
 }
 
-bool zab_counts(const struct zab *zab, const struct learner *learner)
-{
-	/* An observer that has not seen what was proposed: it comes back as a voter when
-	 * NEWLEADER has told it. */
-	bool is_late = !members_is_voter(&zab->committed_members, learner->sid);
-
-	return zab_is_voter(zab, learner->sid) && (!learner->is_observer || is_late);
-}
-
-static bool is_last_seen_newer(const struct zab *zab)
-{
-	return zab->last_seen_members.version > zab->committed_members.version;
-}
-
 /* The voters may be others from now on; the driver keeps both configurations. */
 static void follow_up(struct zab *zab)
 {
-	election_set_members(&zab->election, &zab->committed_members,
-			     is_last_seen_newer(zab) ? &zab->last_seen_members : NULL);
+	election_set_members(&zab->election, &zab->committed_members, zab_last_seen(zab));
 	if (zab->state == ZAB_LEADING)
 		leader_for_each(zab, learner) learner->is_voter = zab_counts(zab, learner);
 	(void)zab_emit(zab, ZAB_MEMBERS, NULL); /* it says all */
@@ -111,15 +82,6 @@ void zab_see_history(struct zab *zab)
 
 /* ---- what follows from a committed one ---- */
 
-enum zab_state zab_learner_role(const struct zab *zab)
-{
-	const struct member *self = members_find(&zab->committed_members, zab->config.myid);
-
-	/* A server that is no member follows without a vote, as one does that is to join. */
-	return self && self->is_observer && !zab_is_voter(zab, zab->config.myid) ? ZAB_OBSERVING
-										 : ZAB_FOLLOWING;
-}
-
 static void follow_by(struct zab *zab, int64_t successor)
 {
 	int64_t leader = zab->vote.leader; /* not its master, if it is an observer */
@@ -156,7 +118,7 @@ void zab_activate_members(struct zab *zab, const struct members *members, int64_
 	}
 	members_release(&zab->committed_members);
 	members_copy(&zab->committed_members, members);
-	if (!is_last_seen_newer(zab)) {
+	if (!zab_last_seen(zab)) {
 		members_release(&zab->last_seen_members);
 		members_copy(&zab->last_seen_members, members);
 	}
@@ -215,11 +177,6 @@ zxid_t zab_told_version(const struct zab *zab)
 }
 
 /* ---- a leader's ---- */
-
-const struct members *zab_newest_members(const struct zab *zab)
-{
-	return is_last_seen_newer(zab) ? &zab->last_seen_members : &zab->committed_members;
-}
 
 /* The configuration's files outlive the data, which may have been replaced with older data. */
 uint32_t zab_members_epoch(const struct zab *zab)

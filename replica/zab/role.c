@@ -1,6 +1,25 @@
-/* From LOOKING to a role and back: elections, and what every event ends with. */
+#include "replica/zab/role.h"
+
+#include "replica/zab/action.h"
+#include "replica/zab/announce.h"
+#include "replica/zab/candidacy.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/election_votes.h"
+#include "replica/zab/handover.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader.h"
+#include "replica/zab/leader_handshake.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/learner.h"
+#include "replica/zab/master.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/reconfig.h"
+#include "replica/zab/self.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/suspect.h"
+#include "replica/zab/view_exchange.h"
 #include "replica/zab/zab_impl.h"
-#include "src/base/assert.h"
 #include "src/base/mem.h"
 
 /* Between roles that fail: 12, 25, ... 400 ms. */
@@ -8,6 +27,9 @@ enum { RETRY_MS = 6, RETRY_STEPS = 6 };
 
 /* A server that stands second waits for one pause of the candidacy, and the last for so many. */
 enum { LAST_TURNS = 3 };
+
+/* So many heartbeats in a row must be missing before a server is called silent. */
+enum { HEARTBEATS_MISSED = 3 };
 
 /* ---- notifications ---- */
 
@@ -95,24 +117,38 @@ static bool hear_oldest_held(struct zab *zab)
 	return true;
 }
 
-/* ---- roles ---- */
+/* ---- repeated votes ---- */
 
-void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool is_serving)
+/* Only the reachable voters that have sent their version expect that. */
+static void repeat_vote(struct zab *zab)
 {
-	struct zab_action *action = zab_emit(zab, ZAB_ROLE, NULL);
+	for (size_t i = 0; i < zab->contacts.count; i++) {
+		const struct contact *contact = &zab->contacts.items[i];
 
-	action->state = state;
-	action->epoch = epoch;
-	action->is_serving = is_serving;
-	action->sid = zab->appointed;
-	action->is_master = state == ZAB_OBSERVING && zab->follow.leader != zab->vote.leader;
-	action->has_lease = heartbeat_is_active(zab);
-	action->has_keeper_writes = heartbeat_has_keeper_writes(zab);
-	action->moves_since = zab->moves_since;
-	zab->is_serving = is_serving;
-	digests_note_role(zab);
-	view_note_role(zab);
+		if (contact->has_heartbeat && contact->reach == ELECTION_REACHABLE &&
+		    election_find_peer(&zab->election, contact->sid))
+			election_repeat(&zab->election, contact->sid);
+	}
 }
+
+msec_t zab_votes_due_ms(const struct zab *zab)
+{
+	msec_t first_ms = zab->looking_since_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+
+	if (!zab->config.version || !zab->is_electing || !election_is_searching(&zab->election))
+		return INT64_MAX;
+	return first_ms > zab->contacts.heartbeat_at_ms ? first_ms : zab->contacts.heartbeat_at_ms;
+}
+
+void zab_tick_votes(struct zab *zab)
+{
+	if (zab->now_ms < zab_votes_due_ms(zab))
+		return;
+	zab->contacts.heartbeat_at_ms = zab->now_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+	repeat_vote(zab);
+}
+
+/* ---- roles ---- */
 
 /*
  * At once after a role that served, and once more; who is refused again and again waits a
@@ -259,7 +295,7 @@ static bool look(struct zab *zab)
 		zab->state = zab_learner_role(zab);
 	election_settle(&zab->election, zab->state, zab->vote);
 	if (zab->is_handed_over)
-		contacts_repeat_vote(zab); /* no election has carried the current claims */
+		repeat_vote(zab); /* no election has carried the current claims */
 	zab_take_role(zab, zab->state, 0, false);
 	is_retry =
 		zab->destination.miss_count > 0 && zab->destination.missed_sid == zab->vote.leader;
@@ -276,20 +312,6 @@ static bool look(struct zab *zab)
 		check_target(zab);
 	zab->is_handed_over = false;
 	return true;
-}
-
-void zab_serve(struct zab *zab, uint32_t epoch)
-{
-	zab->has_said_kept_out = false;
-	zab->destination.miss_count = 0;
-	zab->has_said_withdrawn = false;
-	candidacy_succeed(&zab->election.candidacy, zab->vote.leader);
-	/* Else servers that restart may never agree with those that didn't. */
-	if (!MUTATES(zab, ZAB_MUTATION_STALE_VOTE)) {
-		zab->vote.peer_epoch = epoch;
-		election_settle(&zab->election, zab->state, zab->vote);
-	}
-	zab_take_role(zab, zab->state, epoch, true);
 }
 
 void zab_settle(struct zab *zab)

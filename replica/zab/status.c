@@ -1,4 +1,8 @@
 /* What an operator sees of the core, and what must always be true of it. */
+#include "replica/zab/health.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/self.h"
+#include "replica/zab/view.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 
@@ -43,16 +47,26 @@ void zab_get_status(const struct zab *zab, struct zab_status *ret_status)
 			zab->history.count - history_after(&zab->history, zab->known);
 }
 
-const struct members *zab_members(const struct zab *zab)
+static void add_address(const struct zab *zab, struct ensemble_member *member)
 {
-	return &zab->committed_members;
+	const struct member *configured = members_find(&zab->committed_members, member->sid);
+	struct buf text;
+
+	if (!configured)
+		return;
+	buf_init(&text, SIZE_MAX);
+	members_write_address(configured, &text);
+	ensemble_set_text(member->address, sizeof(member->address), buf_bytes(&text));
+	buf_release(&text);
 }
 
-const struct members *zab_last_seen(const struct zab *zab)
+void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)
 {
-	const struct members *newest = zab_newest_members(zab);
-
-	return newest == &zab->committed_members ? NULL : newest;
+	view_take(zab, ret_view);
+	for (size_t i = 0; i < ensemble_row_count(ret_view); i++)
+		add_address(zab, &ret_view->members[i]);
+	ret_view->ensemble_id = zab->is_serving ? zab->identity.id : 0;
+	health_describe(zab, ret_view);
 }
 
 bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_status *ret_status)

@@ -1,12 +1,8 @@
 #include "replica/zab/suspect.h"
 
+#include "replica/zab/action.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
-
-bool zab_is_suspect(const struct zab *zab)
-{
-	return zab->suspect != SUSPECT_NONE;
-}
 
 void suspect_begin(struct zab *zab, const char *why, zxid_t zxid)
 {
@@ -32,11 +28,10 @@ bool suspect_may_elect(struct zab *zab)
 	return zab->suspect != SUSPECT_SAVING;
 }
 
-void zab_tree_saved(struct zab *zab)
+void suspect_note_saved(struct zab *zab)
 {
 	ASSERT(zab->suspect == SUSPECT_SAVING);
 	zab->suspect = SUSPECT_WAITING;
-	zab_settle(zab);
 }
 
 /*
@@ -65,51 +60,4 @@ bool suspect_may_send_log(const struct zab *zab, const struct learner *learner)
 		return true;
 	return learner->has_extensions && learner->last_zxid > 0 &&
 	       zxid_epoch(learner->last_zxid) >= zxid_epoch(zab->lead.history);
-}
-
-/* If all other voters wait, this finds the newest one with sound data, or NULL. */
-static bool do_all_wait(const struct zab *zab, struct learner **ret_sound)
-{
-	struct learner *sound = NULL;
-
-	for (size_t i = 0; i < zab->election.peer_count; i++) {
-		const struct election_peer *peer = &zab->election.peers[i];
-		struct learner *voter = leader_find_server(zab, peer->sid);
-
-		if (!voter || !voter->awaits_snapshot ||
-		    standing_traits(peer->disk.standing).is_given_up)
-			return false;
-		if (voter->last_zxid > (sound ? sound->last_zxid : 0))
-			sound = voter;
-	}
-	*ret_sound = sound;
-	return true;
-}
-
-bool suspect_advance(struct zab *zab)
-{
-	struct learner *sound;
-
-	leader_for_each(zab, learner)
-	{
-		if (!learner->is_voter || learner->phase != LEARNER_ACKED)
-			continue;
-		zab_leave(zab, LOG_LEVEL_INFO,
-			  "server %lld has this server's last transactions now, and should lead",
-			  (long long)learner->sid);
-		return true;
-	}
-	if (!do_all_wait(zab, &sound))
-		return false;
-	if (sound) {
-		sound->awaits_snapshot = !sound->has_extensions || !leader_sync_by_log(zab, sound);
-		return !sound->awaits_snapshot;
-	}
-	zab_log(zab, LOG_LEVEL_ERROR,
-		"no voter has a tree that is known to be right, so the ensemble continues with "
-		"this server's, which may lack changes. " ZAB_WRONG_TREE_ADVICE);
-	zab->suspect = SUSPECT_NONE;
-	digests_note_new_tree(zab);
-	leader_review_snapshots(zab);
-	return true;
 }

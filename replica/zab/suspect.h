@@ -43,7 +43,7 @@ bool suspect_may_elect(struct zab *zab);
 
 /* Whether this leader's log is fit to synchronize the learner. */
 bool suspect_may_send_log(const struct zab *zab, const struct learner *learner);
-/* An elected suspect takes its next step. False: it waits. */
-bool suspect_advance(struct zab *zab);
+/* The application has answered ZAB_SAVE_TREE. */
+void suspect_note_saved(struct zab *zab);
 
 #endif

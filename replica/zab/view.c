@@ -3,18 +3,12 @@
 
 #include <string.h>
 
-#include "replica/zab/health.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/handover_obstacles.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/patience.h"
+#include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
-
-/* Three pings; but with a short tick, a busy machine must not look like a frozen one. */
-enum { PATIENCE_PINGS = 3, PATIENCE_MS_MIN = 1500 };
-
-msec_t view_patience_ms(const struct zab *zab)
-{
-	msec_t patience_ms = PATIENCE_PINGS * zab->config.tick_ms / 2;
-
-	return patience_ms > PATIENCE_MS_MIN ? patience_ms : PATIENCE_MS_MIN;
-}
 
 static msec_t age_of(const struct zab *zab, msec_t at_ms)
 {
@@ -262,6 +256,11 @@ static void add_joiners(const struct zab *zab, struct ensemble_view *view)
 
 /* ---- the grade ---- */
 
+bool view_is_miscast(const struct ensemble_member *member)
+{
+	return member->is_voter && member->role == ENSEMBLE_OBSERVER;
+}
+
 /* The lowest grade that the state of one member causes. */
 static enum ensemble_grade grade_members(const struct ensemble_view *view)
 {
@@ -272,7 +271,7 @@ static enum ensemble_grade grade_members(const struct ensemble_view *view)
 
 		if (state == ENSEMBLE_STATE_UNKNOWN || state == ENSEMBLE_SERVING)
 			grade = ENSEMBLE_GRADE_UNKNOWN;
-		else if (state != ENSEMBLE_IN_SYNC || health_is_miscast(&view->members[i]))
+		else if (state != ENSEMBLE_IN_SYNC || view_is_miscast(&view->members[i]))
 			return ENSEMBLE_DEGRADED;
 	}
 	return grade;
@@ -286,7 +285,7 @@ static void grade_as_leader(const struct zab *zab, struct ensemble_view *view)
 	for (size_t i = 0; i < view->member_count; i++)
 		if ((view->members[i].state == ENSEMBLE_IN_SYNC ||
 		     view->members[i].state == ENSEMBLE_DIVERGED) &&
-		    !health_is_miscast(&view->members[i]))
+		    !view_is_miscast(&view->members[i]))
 			zab_voters_add(&voters, view->members[i].sid);
 	/* A server that a reconfiguration is adding has no row yet. */
 	leader_for_each(zab, learner)
@@ -430,19 +429,6 @@ void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)
 	add_joiners(zab, ret_view);
 }
 
-static void add_address(const struct zab *zab, struct ensemble_member *member)
-{
-	const struct member *configured = members_find(&zab->committed_members, member->sid);
-	struct buf text;
-
-	if (!configured)
-		return;
-	buf_init(&text, SIZE_MAX);
-	members_write_address(configured, &text);
-	ensemble_set_text(member->address, sizeof(member->address), buf_bytes(&text));
-	buf_release(&text);
-}
-
 void zab_set_history(struct zab *zab, const struct ensemble_history *history)
 {
 	zab->view.has_history = true;
@@ -452,13 +438,4 @@ void zab_set_history(struct zab *zab, const struct ensemble_history *history)
 void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup)
 {
 	zab->view.checkup = *checkup;
-}
-
-void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)
-{
-	view_take(zab, ret_view);
-	for (size_t i = 0; i < ensemble_row_count(ret_view); i++)
-		add_address(zab, &ret_view->members[i]);
-	ret_view->ensemble_id = zab->is_serving ? zab->identity.id : 0;
-	health_describe(zab, ret_view);
 }

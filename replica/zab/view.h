@@ -45,10 +45,6 @@ struct view {
 	msec_t told_ms;
 };
 
-/* ---- view.c ---- */
-
-/* How long a member may be silent, or behind, and still be in sync. */
-msec_t view_patience_ms(const struct zab *zab);
 /* The view without its addresses and sentences. The caller releases it. */
 void view_take(const struct zab *zab, struct ensemble_view *ret_view);
 /* What a learner reports: itself, and the observers that it serves. Likewise. */
@@ -56,20 +52,7 @@ void view_take_report(const struct zab *zab, struct ensemble_view *ret_view);
 /* The last transaction that a learner is known to have, or ENSEMBLE_NOT_KNOWN. */
 zxid_t view_zxid_of(const struct zab *zab, const struct learner *learner);
 
-/* ---- view_exchange.c: events of the core ---- */
-
-void view_note_role(struct zab *zab);
-/* This server has diverged, or agrees again. */
-void view_note_own_state(struct zab *zab);
-/* This server has sent its pings, or has received one. */
-void view_note_ping(struct zab *zab);
-void view_note_info(struct zab *zab, struct learner *learner, struct bytes version);
-void view_gain_learner(struct zab *zab, struct learner *learner);
-void view_lose_learner(struct zab *zab, const struct learner *learner);
-void view_lose_leader(struct zab *zab);
-void view_take_from_leader(struct zab *zab, struct bytes data);
-void view_take_from_learner(struct zab *zab, const struct learner *learner, struct bytes data);
-/* Every event ends with this: it notes a new grade, and a leader sends its view, if that is due. */
-void view_publish(struct zab *zab);
+/* Whether a voter runs as an observer, because its own configuration says so. */
+bool view_is_miscast(const struct ensemble_member *member);
 
 #endif

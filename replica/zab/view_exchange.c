@@ -1,6 +1,10 @@
-/* The events that change the view, and the VIEW packets that share it. */
+#include "replica/zab/view_exchange.h"
+
 #include <string.h>
 
+#include "replica/zab/action.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/lead.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab_impl.h"
 

@@ -1,10 +1,15 @@
-/* Explains to the operator why an election does not end, and what ends it. */
+#include "replica/zab/waiting.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/zab/action.h"
+#include "replica/zab/contacts.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/formation.h"
+#include "replica/zab/quorum.h"
+#include "replica/zab/self.h"
 #include "replica/zab/zab_impl.h"
 
 /* The first explanation comes after a pause, a new one as soon, and the same one each minute. */

@@ -1,212 +1,42 @@
 /* The core's life: events come in, roles change, actions go out. */
-#include <errno.h>
+#include "replica/zab/zab.h"
+
 #include <stdlib.h>
 
-#include "replica/zab/election_votes.h"
+#include "replica/zab/action.h"
+#include "replica/zab/announce.h"
+#include "replica/zab/candidacy.h"
+#include "replica/zab/claims.h"
+#include "replica/zab/contacts.h"
+#include "replica/zab/delivery.h"
+#include "replica/zab/digests.h"
+#include "replica/zab/duplicate.h"
+#include "replica/zab/handover.h"
+#include "replica/zab/heartbeat.h"
+#include "replica/zab/lead.h"
+#include "replica/zab/leader.h"
+#include "replica/zab/leader_answers.h"
+#include "replica/zab/leader_broadcast.h"
+#include "replica/zab/leader_catch_up.h"
+#include "replica/zab/leader_feed.h"
+#include "replica/zab/leader_handshake.h"
+#include "replica/zab/leader_links.h"
+#include "replica/zab/learner.h"
+#include "replica/zab/learner_broadcast.h"
+#include "replica/zab/lineage.h"
+#include "replica/zab/reconfig.h"
+#include "replica/zab/role.h"
+#include "replica/zab/self.h"
+#include "replica/zab/storage.h"
+#include "replica/zab/suspect.h"
+#include "replica/zab/waiting.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-static void notify(void *data, int64_t sid, struct bytes bytes)
-{
-	struct zab *zab = data;
-	struct zab_action *action;
-	struct blob *owned;
-
-	buf_reset(&zab->scratch);
-	buf_append(&zab->scratch, bytes.data, bytes_size(bytes));
-	zab_write_claim(zab, sid, &zab->scratch);
-	ASSERT(zab->scratch.error == 0);
-	owned = blob_new(buf_bytes(&zab->scratch));
-	action = zab_emit(zab, ZAB_NOTIFY, owned);
-	action->sid = sid;
-	action->is_doubted = election_doubts(&zab->election, sid);
-	action->bytes = blob_bytes(owned);
-}
-
-msec_t zab_init_limit_ms(const struct zab *zab)
-{
-	return zab->config.init_limit * zab->config.tick_ms;
-}
-
-msec_t zab_sync_limit_ms(const struct zab *zab)
-{
-	return zab->config.sync_limit * zab->config.tick_ms;
-}
-
-bool zab_has_learners(const struct zab *zab)
-{
-	return zab->state == ZAB_LEADING || zab->is_master;
-}
-
 static struct learner *find_learner(const struct zab *zab, zab_link_t link)
 {
 	return zab_has_learners(zab) ? leader_find(zab, link) : NULL;
-}
-
-/* ---- the own disk ---- */
-
-struct history *zab_log_of(struct zab *zab)
-{
-	return zab->is_staging ? &zab->staged : &zab->history;
-}
-
-zxid_t zab_appended(const struct zab *zab)
-{
-	return history_last(zab->is_staging ? &zab->staged : &zab->history);
-}
-
-const struct history *zab_recent_log(const struct zab *zab)
-{
-	return &zab->history;
-}
-
-static void note_mark(struct zab *zab, zxid_t zxid, const struct blob *txn)
-{
-	struct mark mark;
-
-	if (zxid_counter(zxid) != 1)
-		return;
-	mark = mark_of(zxid, txn);
-	marks_add(&zab->marks, &mark);
-	zab->has_new_mark = true;
-}
-
-void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
-{
-	history_append(zab_log_of(zab), zxid, txn);
-	note_mark(zab, zxid, txn);
-	/* Before the transaction is on disk: a start tells from the log whether it came to that. */
-	zab_note_reconfig(zab, zxid, txn);
-	zab_emit_txn(zab, ZAB_APPEND, zxid, txn,
-		     zab->is_staging ? zab->staged.base : zab->committed);
-}
-
-struct rights zab_rights(const struct zab *zab)
-{
-	const struct digests *digests = &zab->digests;
-	unsigned conditions = (zab->has_torn_log ? RIGHTS_TORN_LOG : 0) |
-			      (zab->has_broken_log ? RIGHTS_BROKEN_LOG : 0) |
-			      (digests->disputed_since != 0 ? RIGHTS_ONCE_DISPUTED : 0) |
-			      (digests->is_contradicted ? RIGHTS_CONTRADICTED : 0) |
-			      (digests->is_disputed ? RIGHTS_DISPUTED : 0) |
-			      (zab_is_suspect(zab) ? RIGHTS_SUSPECT : 0);
-
-	return election_rights_of(&zab->election, zab->standing, conditions);
-}
-
-struct standing_traits zab_traits(const struct zab *zab)
-{
-	return standing_traits(zab->standing);
-}
-
-/* While the server lines change, a dispute can need the space of two old marks. */
-static struct blob *encode_marks(struct zab *zab)
-{
-	struct marks marks = zab->marks;
-
-	for (;;) {
-		buf_reset(&zab->scratch);
-		marks_write(&zab->scratch, &marks);
-		identity_write(&zab->scratch, &zab->next_identity);
-		voter_sets_write(&zab->scratch, &zab->voter_sets);
-		digests_write(zab, &zab->scratch);
-		if (zab->scratch.size <= ZAB_MARKS_SIZE_MAX)
-			return blob_new(buf_bytes(&zab->scratch));
-		marks_evict(&marks);
-	}
-}
-
-void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
-		    enum zab_standing standing)
-{
-	bool is_install = zab->is_staging;
-	struct zab_action *action;
-	struct blob *marks;
-
-	zab->has_new_mark = false;
-	marks = encode_marks(zab);
-	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
-	action->bytes = blob_bytes(marks);
-	ASSERT(accepted_epoch >= current_epoch);
-	ASSERT(zab->pending_count < ZAB_PENDING_MAX);
-	action->accepted_epoch = accepted_epoch;
-	action->current_epoch = current_epoch;
-	action->standing = standing;
-	action->zxid = zab->staged.base;
-	zab->pending[zab->pending_count++] = (struct zab_pending){
-		.accepted_epoch = accepted_epoch,
-		.current_epoch = current_epoch,
-		.appended = zab_appended(zab),
-		.is_install = is_install,
-		.standing = standing,
-		.identity = zab->next_identity,
-	};
-}
-
-void zab_truncate(struct zab *zab, zxid_t zxid)
-{
-	ASSERT(!zab->is_staging);
-	ASSERT(zab->logged == zab_appended(zab));
-	ASSERT(zxid >= zab->delivered);
-	history_truncate(&zab->history, zxid);
-	marks_truncate(&zab->marks, zxid);
-	zab->logged = zxid;
-	if (MUTATES(zab, ZAB_MUTATION_KEEP_AT_TRUNC))
-		return;
-	zab_emit(zab, ZAB_TRUNCATE, NULL)->zxid = zxid;
-	zab->truncating++;
-}
-
-bool zab_is_drained(const struct zab *zab)
-{
-	return zab->logged == zab_appended(zab) && zab->pending_count == 0 && zab->truncating == 0;
-}
-
-void zab_trim(struct zab *zab)
-{
-	zxid_t limit = zab->tree;
-
-	if (zab_has_learners(zab))
-		leader_for_each(zab, learner)
-		{
-			if (learner->phase >= LEARNER_SYNCING && !learner->feed.is_behind &&
-			    learner->informed < limit)
-				limit = learner->informed;
-		}
-	history_trim(&zab->history, limit, zab->config.history_size_max - zab->history_cut_size,
-		     zab->config.history_count_max);
-}
-
-/* The staged generation is the valid one. */
-static void install(struct zab *zab)
-{
-	zxid_t last = history_last(&zab->history);
-
-	ASSERT(zab->is_staging);
-	if (MUTATES(zab, ZAB_MUTATION_KEEP_LOG_AT_SNAP) && last > history_last(&zab->staged)) {
-		history_release(&zab->staged); /* the old log seems to go on behind the snapshot */
-	} else {
-		history_release(&zab->history);
-		zab->history = zab->staged;
-		history_init(&zab->staged, 0);
-	}
-	zab->is_staging = false;
-	zab->has_broken_log = false;
-	zab->suspect = SUSPECT_NONE;
-	digests_note_new_tree(zab);
-}
-
-void zab_abort_staged(struct zab *zab)
-{
-	if (!zab->is_staging)
-		return;
-	for (size_t i = 0; i < zab->pending_count; i++)
-		if (zab->pending[i].is_install)
-			return; /* too late: it will be valid */
-	zab_emit(zab, ZAB_ABORT_SNAPSHOT, NULL);
-	history_release(&zab->staged);
-	zab->is_staging = false;
 }
 
 /* ---- life ---- */
@@ -227,36 +57,6 @@ void zab_config_init(struct zab_config *config)
 		.batch_size = 2 * 1024 * 1024,
 		.outstanding_size_max = 64 * 1024 * 1024,
 	};
-}
-
-/* A server without a vote waits for all voters anyway, and the only voter starts alone. */
-static void read_voter_sets(struct zab *zab, struct jute_reader *reader)
-{
-	struct voter_sets voter_sets = voter_sets_read(reader);
-
-	if (!zab_traits(zab).is_of_ensemble)
-		return;
-	if (members_voter_count(&zab->committed_members) == 1)
-		voter_sets = voter_sets_of(&zab->committed_members);
-	zab_set_voter_sets(zab, &voter_sets);
-}
-
-/* Without them only what the log still has can be compared. */
-static void read_marks(struct zab *zab, struct bytes marks)
-{
-	struct jute_reader reader;
-
-	jute_reader_init(&reader, marks.data, bytes_size(marks), bytes_size(marks));
-	marks_read(&reader, &zab->marks);
-	zab->identity = zab->next_identity = identity_read(&reader);
-	read_voter_sets(zab, &reader);
-	digests_read(&zab->digests, &reader);
-}
-
-void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
-{
-	marks_write(buf, &(struct marks){0});
-	identity_write(buf, &(struct identity){.source = source, .restored_zxid = restored_zxid});
 }
 
 struct zab *zab_new(const struct zab_config *config, const struct zab_durable *durable)
@@ -288,7 +88,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	zab->committed = durable->committed_zxid;
 	zab->known = durable->committed_zxid;
 	zab->delivered = durable->committed_zxid;
-	read_marks(zab, durable->marks);
+	zab_read_marks(zab, durable->marks);
 	zab->digest = durable->tree_digest;
 	if (durable->is_tree_wrong && zab_traits(zab).is_confirmed)
 		zab->suspect = SUSPECT_DRAINING;
@@ -301,11 +101,11 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	buf_init(&zab->scratch, INT32_MAX);
 	buf_init(&zab->output, INT32_MAX);
 	zab->follow.lost_at_ms = zab->follow.needed_at_ms = INT64_MAX;
-	election_init(&zab->election, config->myid, &zab->committed_members, notify, zab);
+	election_init(&zab->election, config->myid, &zab->committed_members, claims_notify, zab);
 	if (zab_last_seen(zab))
 		election_set_members(&zab->election, &zab->committed_members,
 				     &zab->last_seen_members);
-	zab->election.judge = zab_judge;
+	zab->election.judge = claims_judge;
 	zab->election.waits_for_data = config->waits_for_data;
 	election_set_bootstrap(&zab->election, config->may_bootstrap);
 	if (config->resend_min_ms > 0)
@@ -347,37 +147,6 @@ void zab_free(struct zab *zab)
 	buf_release(&zab->scratch);
 	buf_release(&zab->output);
 	free(zab);
-}
-
-/* What comes before the oldest row of the log, as far as that can be known. */
-static bool begin_history(struct zab *zab, zxid_t oldest)
-{
-	if (oldest > zab->tree) {
-		history_init(&zab->history, zab->tree);
-		return true;
-	}
-	if (zxid_counter(oldest) > 1) {
-		history_init(&zab->history, oldest - 1);
-		return true;
-	}
-	history_init(&zab->history, oldest); /* of an epoch: the one before it is not known */
-	return false;
-}
-
-int zab_recover(struct zab *zab, zxid_t zxid, struct blob *txn)
-{
-	ASSERT(!zab->is_started);
-	if (zab->logged == 0 && !begin_history(zab, zxid)) {
-		note_mark(zab, zxid, txn);
-		zab->logged = zxid;
-		return 0;
-	}
-	if (!history_follows(history_last(&zab->history), zxid))
-		return -EBADMSG;
-	history_append(&zab->history, zxid, txn);
-	note_mark(zab, zxid, txn);
-	zab->logged = zxid;
-	return 0;
 }
 
 void zab_start(struct zab *zab, msec_t now_ms)
@@ -432,7 +201,7 @@ void zab_tick(struct zab *zab, msec_t now_ms)
 		learner_tick(zab);
 	else
 		zab_explain_waiting(zab);
-	contacts_tick(zab);
+	zab_tick_votes(zab);
 	if (zab->is_master)
 		leader_tick(zab);
 	zab_settle(zab);
@@ -453,7 +222,7 @@ msec_t zab_next_tick_ms(const struct zab *zab)
 	else if (!zab->is_electing && zab->look_at_ms > zab->now_ms)
 		role = zab->look_at_ms;
 	else
-		role = contacts_next_tick_ms(zab);
+		role = zab_votes_due_ms(zab);
 	return msec_min(msec_min(election, role), msec_min(master, delivery_next_tick_ms(zab)));
 }
 
@@ -486,15 +255,6 @@ void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach)
 }
 
 /* ---- events: links ---- */
-
-void zab_close_link(struct zab *zab, zab_link_t link, const char *why)
-{
-	struct zab_action *action = zab_emit(zab, ZAB_CLOSE, NULL);
-
-	action->link = link;
-	action->level = LOG_LEVEL_DEBUG;
-	action->why = why;
-}
 
 void zab_link_accepted(struct zab *zab, zab_link_t link)
 {
@@ -607,31 +367,9 @@ void zab_logged(struct zab *zab, zxid_t zxid)
 
 void zab_epochs_durable(struct zab *zab)
 {
-	struct zab_pending done = zab->pending[0];
-
 	if (zab->is_dead)
 		return;
-	ASSERT(zab->pending_count > 0);
-	zab->pending_count--;
-	for (size_t i = 0; i < zab->pending_count; i++)
-		zab->pending[i] = zab->pending[i + 1];
-	zab->accepted_epoch = done.accepted_epoch;
-	zab->current_epoch = done.current_epoch;
-	zab->identity = done.identity;
-	if (!zab_traits(zab).is_confirmed)
-		zab->standing = done.standing;
-	if (done.is_install) {
-		zxid_t zxid = zab->staged.base;
-
-		install(zab);
-		zab->base = zab->tree = zab->committed = zab->delivered = zxid;
-		zab->known = zab->known > zxid ? zab->known : zxid;
-		zab->logged = done.appended;
-		if (MUTATES(zab, ZAB_MUTATION_KEEP_LOG_AT_SNAP))
-			zab->logged = zab_appended(zab);
-	}
-	if (done.appended > zab->logged)
-		zab->logged = done.appended;
+	zab_finish_pending(zab);
 	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)
 		learner_epochs_durable(zab);
 	logged(zab);
@@ -698,6 +436,22 @@ void zab_link_drained(struct zab *zab, zab_link_t link, struct history *txns)
 	zab_settle(zab);
 }
 
+/* ---- events: the application's tree ---- */
+
+void zab_tree_measured(struct zab *zab, zxid_t zxid, uint64_t digest)
+{
+	if (zab->is_dead)
+		return;
+	digests_take_own(zab, zxid, digest);
+	zab_settle(zab);
+}
+
+void zab_tree_saved(struct zab *zab)
+{
+	suspect_note_saved(zab);
+	zab_settle(zab);
+}
+
 /* ---- the application ---- */
 
 bool zab_can_propose(const struct zab *zab)
@@ -742,17 +496,28 @@ zxid_t zab_next_zxid(const struct zab *zab)
 	return zab->lead.proposed + 1;
 }
 
-void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
+void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
-	struct learner *learner;
-
 	if (zab->is_dead)
 		return;
-	if (zab->state == ZAB_LEADING || (zab->is_master && link != ZAB_LINK_NONE)) {
-		learner = leader_find(zab, link);
-		if (learner && learner->phase == LEARNER_SYNCED)
-			leader_answer(zab, learner, packet);
-	} else if (zab->state != ZAB_LOOKING && zab->follow.phase == FOLLOW_BROADCAST) {
+	leader_propose(zab, zxid, txn);
+	zab_settle(zab);
+}
+
+void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
+{
+	if (zab->is_dead)
+		return;
+	if (zab->state == ZAB_LEADING || (zab->is_master && link != ZAB_LINK_NONE))
+		leader_answer(zab, link, packet);
+	else if (zab->state != ZAB_LOOKING && zab->follow.phase == FOLLOW_BROADCAST)
 		zab_send_packet(zab, zab->follow.link, packet);
-	}
+}
+
+void zab_hand_over(struct zab *zab, int64_t target)
+{
+	if (zab->is_dead)
+		return;
+	handover_request(zab, target);
+	zab_settle(zab);
 }

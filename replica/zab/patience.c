@@ -1,8 +1,30 @@
-/* How long a leader waits for voters, and whether it has waited in vain (candidacy.h). */
+#include "replica/zab/patience.h"
+
+#include "replica/zab/candidacy.h"
 #include "replica/zab/zab_impl.h"
 
 /* Apache's followers connect within a second after an election. */
 enum { LONELY_TICKS = 2, LONELY_MS_MIN = 1000 };
+
+/* Three pings; but with a short tick, a busy machine must not look like a frozen one. */
+enum { PATIENCE_PINGS = 3, PATIENCE_MS_MIN = 1500 };
+
+msec_t zab_init_limit_ms(const struct zab *zab)
+{
+	return zab->config.init_limit * zab->config.tick_ms;
+}
+
+msec_t zab_sync_limit_ms(const struct zab *zab)
+{
+	return zab->config.sync_limit * zab->config.tick_ms;
+}
+
+msec_t view_patience_ms(const struct zab *zab)
+{
+	msec_t patience_ms = PATIENCE_PINGS * zab->config.tick_ms / 2;
+
+	return patience_ms > PATIENCE_MS_MIN ? patience_ms : PATIENCE_MS_MIN;
+}
 
 msec_t leader_lonely_limit_ms(const struct zab *zab)
 {

@@ -1,0 +1,13 @@
+#ifndef ZAB_WAITING_H
+#define ZAB_WAITING_H
+
+#include "replica/zab/zab.h"
+
+/* Explains to the operator why an election does not end, and what ends it. */
+
+/* Whether the voters that are not known to look for a leader could have one among them. */
+bool zab_may_be_cut_off(const struct zab *zab);
+/* Logs zab_why_no_leader from time to time. */
+void zab_explain_waiting(struct zab *zab);
+
+#endif
