@@ -6,7 +6,7 @@
 #include "src/base/map.h"
 
 /*
- * The driver's part in feeding learners that catch up (zab/leader_feed.c): it waits for their
+ * The driver's part in feeding learners that catch up (zab/leader_feed.h): it waits for their
  * links to drain, reads the log for them, and keeps that log while the disk has free space.
  */
 struct driver_feeds {

@@ -40,9 +40,9 @@
  *	socket     driver/driver_clients.c          a frame
  *	intake     server/intake.c                  after the connection's earlier requests
  *	proposal   server/proposal.c, tree/prep.c   checked: a transaction with the next zxid
- *	broadcast  zab/leader_broadcast.c           PROPOSAL to the followers, APPEND to the log
+ *	broadcast  zab/leader_broadcast.h           PROPOSAL to the followers, APPEND to the log
  *	log        driver/driver_store.c            durable; also at the followers, which send ACK
- *	commit     zab/leader_broadcast.c           by a quorum: COMMIT, and DELIVER
+ *	commit     zab/leader_broadcast.h           by a quorum: COMMIT, and DELIVER
  *	tree       server/commit.c, tree/apply.c    applied, and watches fire
  *	reply      server/reply.c                   to the socket, at the end of the turn
  *

@@ -9,15 +9,15 @@
 
 static struct zab_queued *enqueue(struct zab *zab, enum zab_action_type type, struct blob *owned)
 {
-	zab->queue =
-		mem_grow(zab->queue, zab->queue_count, &zab->queue_capacity, sizeof(*zab->queue));
-	zab->queue[zab->queue_count] = (struct zab_queued){.type = type, .owned = owned};
-	return &zab->queue[zab->queue_count++];
+	zab->actions.queue = mem_grow(zab->actions.queue, zab->actions.count,
+				      &zab->actions.capacity, sizeof(*zab->actions.queue));
+	zab->actions.queue[zab->actions.count] = (struct zab_queued){.type = type, .owned = owned};
+	return &zab->actions.queue[zab->actions.count++];
 }
 
 struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned)
 {
-	struct zab_action *action = spool_alloc(&zab->wholes, sizeof(*action));
+	struct zab_action *action = spool_alloc(&zab->actions.wholes, sizeof(*action));
 
 	*action = (struct zab_action){.type = type, .bytes = BYTES_NULL};
 	enqueue(zab, type, owned)->whole = action;
@@ -36,17 +36,17 @@ void zab_emit_txn(struct zab *zab, enum zab_action_type type, zxid_t zxid, struc
 /* A proposal goes to each follower, one behind the other, and is encoded for the first. */
 static struct bytes encode_taken(struct zab *zab, const struct zab_packet *packet)
 {
-	const struct zab_packet *last = &zab->taken;
+	const struct zab_packet *last = &zab->actions.output_packet;
 
-	if (!zab->has_taken || last->type != packet->type || last->zxid != packet->zxid ||
+	if (!zab->actions.has_output || last->type != packet->type || last->zxid != packet->zxid ||
 	    last->data.data != packet->data.data || last->data.size != packet->data.size) {
-		buf_reset(&zab->output);
-		zab_packet_write(&zab->output, packet);
-		ASSERT(zab->output.error == 0);
-		zab->taken = *packet;
-		zab->has_taken = true;
+		buf_reset(&zab->actions.output);
+		zab_packet_write(&zab->actions.output, packet);
+		ASSERT(zab->actions.output.error == 0);
+		zab->actions.output_packet = *packet;
+		zab->actions.has_output = true;
 	}
-	return buf_bytes(&zab->output);
+	return buf_bytes(&zab->actions.output);
 }
 
 /* Field by field: to clear a whole action takes longer than all else that is done with it. */
@@ -69,25 +69,25 @@ static void spell_out(struct zab *zab, const struct zab_queued *queued,
 
 void zab_forget_actions(struct zab *zab)
 {
-	for (size_t i = 0; i < zab->queue_count; i++) {
-		blob_unref(zab->queue[i].owned);
-		if (zab->queue[i].whole)
-			spool_free(zab->queue[i].whole);
+	for (size_t i = 0; i < zab->actions.count; i++) {
+		blob_unref(zab->actions.queue[i].owned);
+		if (zab->actions.queue[i].whole)
+			spool_free(zab->actions.queue[i].whole);
 	}
-	zab->queue_at = 0;
-	zab->queue_count = 0;
-	zab->has_taken = false; /* another transaction may be where that one was */
+	zab->actions.taken_count = 0;
+	zab->actions.count = 0;
+	zab->actions.has_output = false; /* another transaction may be where that one was */
 }
 
 bool zab_take_action(struct zab *zab, struct zab_action *ret_action)
 {
 	const struct zab_queued *queued;
 
-	if (zab->queue_at == zab->queue_count) {
+	if (zab->actions.taken_count == zab->actions.count) {
 		zab_forget_actions(zab);
 		return false;
 	}
-	queued = &zab->queue[zab->queue_at++];
+	queued = &zab->actions.queue[zab->actions.taken_count++];
 	if (queued->whole)
 		*ret_action = *queued->whole;
 	else
@@ -99,10 +99,12 @@ size_t zab_peek_deliveries(const struct zab *zab, const struct blob *ret_txns[],
 {
 	size_t count = 0;
 
-	ASSERT(zab->queue_at > 0);
-	for (size_t at = zab->queue_at - 1;
-	     at < zab->queue_count && count < count_max && zab->queue[at].type == ZAB_DELIVER; at++)
-		ret_txns[count++] = zab->queue[at].owned;
+	ASSERT(zab->actions.taken_count > 0);
+	for (size_t at = zab->actions.taken_count - 1;
+	     at < zab->actions.count && count < count_max &&
+	     zab->actions.queue[at].type == ZAB_DELIVER;
+	     at++)
+		ret_txns[count++] = zab->actions.queue[at].owned;
 	return count;
 }
 
@@ -200,7 +202,8 @@ void zab_send_packet(struct zab *zab, zab_link_t link, const struct zab_packet *
 	if (bytes_is_null(packet->data) && packet->auth_count < 0)
 		zab_send_txn(zab, link, packet->type, packet->zxid, NULL);
 	else
-		zab_send_encoded(zab, link, blob_new_spooled(&zab->packets, encode(zab, packet)));
+		zab_send_encoded(zab, link,
+				 blob_new_spooled(&zab->actions.packets, encode(zab, packet)));
 }
 
 void zab_close_link(struct zab *zab, zab_link_t link, const char *why)

@@ -19,6 +19,18 @@ struct zab_queued {
 	struct zab_action *whole; /* in the spool of wholes; NULL: the above says all */
 };
 
+struct zab_actions {
+	struct zab_queued *queue;
+	size_t taken_count;
+	size_t count;
+	size_t capacity;
+	struct spool wholes;
+	struct spool packets; /* The queue holds these encoded packets. */
+	bool has_output;
+	struct zab_packet output_packet; /* The last packet that was taken with an action, ... */
+	struct buf output;               /* ... and its bytes. */
+};
+
 /* A new action, zeroed but for its type. It takes over the reference owned (may be NULL). */
 struct zab_action *zab_emit(struct zab *zab, enum zab_action_type type, struct blob *owned);
 /* APPEND or DELIVER. The blob is referenced. */

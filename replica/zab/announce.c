@@ -14,8 +14,9 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 	action->state = state;
 	action->epoch = epoch;
 	action->is_serving = is_serving;
-	action->sid = zab->appointed;
-	action->is_master = state == ZAB_OBSERVING && zab->follow.leader != zab->vote.leader;
+	action->sid = zab->looking.appointed;
+	action->is_master =
+		is_serving && state == ZAB_OBSERVING && zab->follow->leader != zab->vote.leader;
 	action->has_lease = heartbeat_is_active(zab);
 	action->has_keeper_writes = heartbeat_has_keeper_writes(zab);
 	action->moves_since = zab->moves_since;
@@ -26,9 +27,9 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 
 void zab_serve(struct zab *zab, uint32_t epoch)
 {
-	zab->has_said_kept_out = false;
-	zab->destination.miss_count = 0;
-	zab->has_said_withdrawn = false;
+	zab->strangers.has_said_kept_out = false;
+	zab->misdirection.miss_count = 0;
+	zab->looking.has_said_withdrawn = false;
 	candidacy_succeed(&zab->election.candidacy, zab->vote.leader);
 	/* Else servers that restart may never agree with those that didn't. */
 	if (!MUTATES(zab, ZAB_MUTATION_STALE_VOTE)) {

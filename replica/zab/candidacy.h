@@ -31,7 +31,7 @@
  * Safety does not depend on any of this, nor on any clock:
  *  1. No server votes for an older history than its own. The quorum that elects a leader includes
  *     a server with each committed transaction, so the leader has them all.
- *  2. The leader checks that again with the quorum that accepts its epoch (leader.c).
+ *  2. The leader checks that again with the quorum that accepts its epoch (leader_handshake.c).
  *
  * Liveness: among voters that are a quorum and all reach each other, the one with the best vote
  * can lead. Each server with a better vote either leads too, or withdraws after one attempt.

@@ -24,21 +24,21 @@ static void write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 	const struct zab_stranger *stranger = strangers_find(zab, sid);
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
 	struct claim claim = {
-		.standing = zab->standing,
+		.standing = zab->durable.standing,
 		.part = part_of(&zab->election),
-		.accepted_epoch = zab->accepted_epoch,
-		.current_epoch = zab->current_epoch,
-		.logged = zab_traits(zab).is_blank ? 0 : zab->logged,
+		.accepted_epoch = zab->durable.accepted_epoch,
+		.current_epoch = zab->durable.current_epoch,
+		.logged = zab_traits(zab).is_blank ? 0 : zab->durable.logged,
 		.version = bytes_of_text(zab->config.version),
 		.process_id = zab_own_process(zab),
 	};
 	struct mark own;
 
 	if (!zab_traits(zab).is_blank) {
-		claim.marks = zab->marks;
-		claim.identity = zab->identity;
-		claim.voter_sets = zab->voter_sets;
-		if (zab_find_mark(zab, zab->logged, &own))
+		claim.marks = zab->storing.marks;
+		claim.identity = zab->durable.identity;
+		claim.voter_sets = zab->storing.voter_sets;
+		if (zab_find_mark(zab, zab->durable.logged, &own))
 			marks_add(&claim.marks, &own);
 	}
 	/* What tells the two apart, so that the other side sees it, too; or that they are one. */

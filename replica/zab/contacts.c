@@ -33,7 +33,7 @@ const struct contact *contacts_get(const struct zab *zab, int64_t sid)
 
 bool contacts_is_joiner(const struct zab *zab, const struct contact *contact)
 {
-	if (!zab_has_learners(zab) || members_find(&zab->committed_members, contact->sid))
+	if (!zab->lead || members_find(&zab->committed_members, contact->sid))
 		return false;
 	return leader_find_server(zab, contact->sid) ||
 	       (contact->reported_ms != CONTACT_NEVER &&

@@ -54,7 +54,6 @@ struct contacts {
 	struct contact *items; /* of the members, and at most MEMBERS_MAX others */
 	size_t count;
 	size_t capacity;
-	msec_t heartbeat_at_ms;
 };
 
 /* Of a server that was never heard of, a contact that knows nothing. */

@@ -10,7 +10,7 @@ static void watch_log(struct zab *zab)
 {
 	struct delivery *delivery = &zab->delivery;
 
-	if (zab->logged >= zab->known || !zab->is_serving) {
+	if (zab->durable.logged >= zab->known || !zab->is_serving) {
 		delivery->phase = DELIVERY_IN_STEP;
 	} else if (delivery->phase == DELIVERY_IN_STEP) {
 		delivery->phase = DELIVERY_WAITING;
@@ -28,7 +28,7 @@ static bool may_run_ahead(const struct zab *zab, const struct history_entry *ent
 		return false;
 	if (zab_is_reconfig(zab, entry->txn) && !MUTATES(zab, ZAB_MUTATION_RECONFIG_BEFORE_LOGGED))
 		return false;
-	ahead_size = history_size_after(&zab->history, zab->logged) -
+	ahead_size = history_size_after(&zab->history, zab->durable.logged) -
 		     history_size_after(&zab->history, entry->zxid);
 	return ahead_size <= zab->config.batch_size;
 }
@@ -42,7 +42,7 @@ void zab_advance(struct zab *zab)
 		const struct history_entry *entry = history_at(&zab->history, i);
 
 		if (entry->zxid > zab->known ||
-		    (entry->zxid > zab->logged && !may_run_ahead(zab, entry)))
+		    (entry->zxid > zab->durable.logged && !may_run_ahead(zab, entry)))
 			break;
 		zab_emit_txn(zab, ZAB_DELIVER, entry->zxid, entry->txn, 0);
 		zab->delivered = entry->zxid;
@@ -52,7 +52,7 @@ void zab_advance(struct zab *zab)
 		zab_activate_reconfig(zab, entry);
 	}
 	zab->committed = number_max(number_max(zab->committed, zab->delivered),
-				    number_min(zab->known, zab->logged));
+				    number_min(zab->known, zab->durable.logged));
 }
 
 bool delivery_is_blocked(const struct zab *zab)

@@ -26,9 +26,9 @@ static bool names_differ(const struct zab_name *a, const struct zab_name *b)
 
 static enum log_level next_log_level(struct zab *zab)
 {
-	if (zab->now_ms < zab->destination.warn_at_ms)
+	if (zab->now_ms < zab->misdirection.warn_at_ms)
 		return LOG_LEVEL_DEBUG;
-	zab->destination.warn_at_ms = zab->now_ms + WARN_EVERY_MS;
+	zab->misdirection.warn_at_ms = zab->now_ms + WARN_EVERY_MS;
 	return LOG_LEVEL_WARN;
 }
 
@@ -71,16 +71,16 @@ static uint64_t wanted_ensemble(const struct zab *zab)
 	const struct identity_holder own = zab_own_holder(zab);
 
 	if (identity_is_binding(&own) && !MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
-		return zab->identity.id;
-	if (zab->follow.leader != zab->vote.leader)
+		return zab->durable.identity.id;
+	if (zab->follow->leader != zab->vote.leader)
 		return current_contact(zab, zab->vote.leader)->name.ensemble_id;
 	return 0;
 }
 
 void destination_choose(struct zab *zab)
 {
-	const struct contact *contact = current_contact(zab, zab->follow.leader);
-	struct destination *destination = &zab->destination;
+	const struct contact *contact = current_contact(zab, zab->follow->leader);
+	struct destination *destination = &zab->follow->destination;
 
 	destination->wanted = (struct zab_name){
 		.ensemble_id = wanted_ensemble(zab),
@@ -93,13 +93,13 @@ void destination_choose(struct zab *zab)
 
 static bool is_wanted(const struct zab *zab, const struct zab_leader_info *info)
 {
-	const struct destination *destination = &zab->destination;
+	const struct destination *destination = &zab->follow->destination;
 	const struct zab_name name = {
 		.ensemble_id = info->identity.id,
 		.process_id = info->process_id != 0 ? info->process_id : DESTINATION_OLDER_PROCESS,
 	};
 
-	if (zab->follow.leader != zab->vote.leader &&
+	if (zab->follow->leader != zab->vote.leader &&
 	    is_of_ensemble(zab, destination->wanted.ensemble_id, &name))
 		return true;
 	if (destination->has_voted_id && destination->voted_id != name.ensemble_id)
@@ -109,7 +109,7 @@ static bool is_wanted(const struct zab *zab, const struct zab_leader_info *info)
 
 void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 {
-	long long sid = zab->destination.missed_sid;
+	long long sid = zab->misdirection.missed_sid;
 
 	(void)snprintf(
 		text, ZAB_REASON_SIZE_MAX,
@@ -123,49 +123,50 @@ void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 
 bool destination_is_in_doubt(const struct zab *zab)
 {
-	const struct destination *destination = &zab->destination;
+	const struct misdirection *misdirection = &zab->misdirection;
 
-	return destination->miss_count > 0 && !zab_is_stranger(zab, destination->missed_sid) &&
-	       zab->now_ms - destination->missed_ms <= ADVICE_MS + zab->config.observer_pause_ms;
+	return misdirection->miss_count > 0 && !zab_is_stranger(zab, misdirection->missed_sid) &&
+	       zab->now_ms - misdirection->missed_ms <= ADVICE_MS + zab->config.observer_pause_ms;
 }
 
 /* The address is not to blame if the voter itself has answered, or is known to have other data. */
 static bool has_other_history(const struct zab *zab, const struct zab_leader_info *info)
 {
-	int64_t sid = zab->follow.leader;
+	int64_t sid = zab->follow->leader;
 
 	return zab_is_stranger(zab, sid) ||
-	       (info->process_id != 0 && info->process_id == zab->destination.wanted.process_id);
+	       (info->process_id != 0 &&
+		info->process_id == zab->follow->destination.wanted.process_id);
 }
 
 static void leave_other_history(struct zab *zab)
 {
-	zab->destination.miss_count = 0;
-	zab->is_kept_out = zab->has_said_kept_out;
-	zab_leave(zab, zab->has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+	zab->misdirection.miss_count = 0;
+	zab->looking.is_kept_out = zab->strangers.has_said_kept_out;
+	zab_leave(zab, zab->strangers.has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
 		  "server %lld has another history than this server: this server stays out, and "
 		  "none of its data is replaced. " ZAB_STRANGER_ADVICE,
-		  (long long)zab->follow.leader);
-	zab->has_said_kept_out = true;
+		  (long long)zab->follow->leader);
+	zab->strangers.has_said_kept_out = true;
 }
 
 bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 {
-	struct destination *destination = &zab->destination;
+	struct misdirection *misdirection = &zab->misdirection;
 	char text[ZAB_REASON_SIZE_MAX];
 
 	if (is_wanted(zab, info) || MUTATES(zab, ZAB_MUTATION_FOLLOW_ANY_LEADER)) {
-		destination->miss_count = 0;
+		misdirection->miss_count = 0;
 		return true;
 	}
 	if (has_other_history(zab, info)) {
 		leave_other_history(zab);
 		return false;
 	}
-	destination->missed_ms = zab->now_ms;
-	destination->missed_sid = zab->follow.leader;
+	misdirection->missed_ms = zab->now_ms;
+	misdirection->missed_sid = zab->follow->leader;
 	/* The first miss may come from a restart of the leader, so no pause follows it. */
-	zab->is_kept_out = destination->miss_count++ > 0;
+	zab->looking.is_kept_out = misdirection->miss_count++ > 0;
 	destination_explain(zab, text);
 	zab_leave(zab, next_log_level(zab), "the %s", text);
 	return false;
@@ -175,8 +176,8 @@ bool destination_is_reached(struct zab *zab, const struct zab_leader_info *info)
 
 bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info *info)
 {
-	return info->process_id == 0 && zab_own_process(zab) != 0 && !zab->is_master &&
-	       !zab->destination.is_reconfigured && info->sid != zab->config.myid &&
+	return info->process_id == 0 && zab_own_process(zab) != 0 && !zab_is_master(zab) &&
+	       !zab->misdirection.is_reconfigured && info->sid != zab->config.myid &&
 	       members_is_voter(&zab->committed_members, info->sid) &&
 	       contacts_get(zab, info->sid)->name.process_id == 0;
 }
@@ -184,12 +185,12 @@ bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info
 /* A member that was downgraded votes before it connects, and that vote has no process ID. */
 static bool is_misdirected(const struct zab *zab, const struct zab_learner_info *info)
 {
-	const struct zab_name own = {.ensemble_id = zab->lead.identity.id,
+	const struct zab_name own = {.ensemble_id = zab->lead->identity.id,
 				     .process_id = zab_own_process(zab)};
 
 	if (own.process_id == 0 || MUTATES(zab, ZAB_MUTATION_ADMIT_ANY_LEARNER))
 		return false;
-	if (zab->is_master && is_of_ensemble(zab, own.ensemble_id, &info->destination))
+	if (zab_is_master(zab) && is_of_ensemble(zab, own.ensemble_id, &info->destination))
 		return false;
 	if (info->process_id != 0)
 		return names_differ(&info->destination, &own);

@@ -11,7 +11,7 @@
 /*
  * Both ends of a quorum link check that it leads to the server that the learner meant to reach.
  *
- * The election compares histories (strangers.c), but on other connections. A wrong port or a stale
+ * The election compares histories (claims.h), but on other connections. A wrong port or a stale
  * name can then take the learner to another ensemble. So the learner names its destination in
  * FOLLOWERINFO or OBSERVERINFO, and the leader or observer master names itself in LEADERINFO. Each
  * side compares the two before it stores or counts anything. A name has two parts:
@@ -42,7 +42,10 @@ struct destination {
 	/* An older server must repeat the ensemble ID of its vote, even if that is 0. */
 	bool has_voted_id;
 	uint64_t voted_id;
+};
 
+/* This state outlasts the links. */
+struct misdirection {
 	bool is_reconfigured; /* The members have changed since the last election began. */
 
 	uint32_t miss_count; /* So many links in a row have led to a wrong server. */

@@ -17,8 +17,8 @@ enum { REPORT_SIZE = 40 };
 void digests_note_ping(struct zab *zab)
 {
 	zab->digests.is_due = true;
-	if (zab->digests.is_contradicted != zab->digests.is_contradiction_stored)
-		zab->has_new_mark = true;
+	if (zab->dispute.is_contradicted != zab->dispute.is_contradiction_stored)
+		zab->storing.has_new_mark = true;
 }
 
 /* ---- reports ---- */
@@ -91,7 +91,7 @@ static void send_reports(struct zab *zab, const struct digest_report *reports, s
 	if (zab->state == ZAB_LEADING)
 		send_to_learners(zab, &packet);
 	else
-		zab_send_packet(zab, zab->follow.link, &packet);
+		zab_send_packet(zab, zab->follow->link, &packet);
 	buf_release(&data);
 }
 
@@ -138,8 +138,8 @@ static int64_t find_opponent(const struct zab *zab)
 /* The absence of the other party settles nothing, unless it has been removed. */
 static bool has_opponent_yielded(const struct zab *zab)
 {
-	int64_t sid = zab->digests.opponent;
-	const struct learner *learner = zab_has_learners(zab) ? leader_find_server(zab, sid) : NULL;
+	int64_t sid = zab->dispute.opponent;
+	const struct learner *learner = leader_find_server(zab, sid);
 
 	for (size_t i = 0; i < zab->digests.report_count; i++)
 		if (zab->digests.reports[i].sid == sid)
@@ -152,11 +152,12 @@ static void inherit_dispute(struct zab *zab)
 {
 	const struct digests *digests = &zab->digests;
 
-	for (size_t i = 0; i < digests->report_count && digests->disputed_since == 0; i++) {
+	for (size_t i = 0; i < digests->report_count && zab->dispute.since == 0; i++) {
 		const struct digest_report *report = &digests->reports[i];
 
 		if (report->digest == digests->own && report->disputed_since > 0 &&
-		    zab->base >= report->disputed_since && report->opponent != zab->config.myid)
+		    zab->durable.base >= report->disputed_since &&
+		    report->opponent != zab->config.myid)
 			dispute_store(zab, report->disputed_since, report->opponent);
 	}
 }
@@ -168,22 +169,22 @@ static void confirm(struct zab *zab)
 	if (zab_has_diverged(zab))
 		zab_log(zab, LOG_LEVEL_INFO, "a quorum has confirmed this server's tree at 0x%llx",
 			(unsigned long long)digests->zxid);
-	digests->is_contradicted = digests->is_on_probation = false;
+	zab->dispute.is_contradicted = zab->dispute.is_on_probation = false;
 	dispute_store(zab, 0, 0);
 	if (find_opponent(zab) == zab->vote.leader)
-		digests->ignored_epoch = zab->current_epoch;
+		zab->dispute.ignored_epoch = zab->durable.current_epoch;
 }
 
 static void dispute(struct zab *zab)
 {
 	struct digests *digests = &zab->digests;
 
-	if (!digests->is_disputed)
+	if (!zab->dispute.is_disputed)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"digest mismatch: the tree at 0x%llx differs from that of server %lld, and "
 			"it is not known which is right. " ZAB_WRONG_TREE_ADVICE,
 			(unsigned long long)digests->zxid, (long long)find_opponent(zab));
-	dispute_store(zab, digests->disputed_since ? digests->disputed_since : digests->zxid,
+	dispute_store(zab, zab->dispute.since ? zab->dispute.since : digests->zxid,
 		      find_opponent(zab));
 }
 
@@ -194,13 +195,13 @@ static void judge(struct zab *zab)
 	bool did_differ = zab_has_diverged(zab);
 
 	digests->is_open = false;
-	digests->is_disputed = digests->disputed_since != 0;
+	zab->dispute.is_disputed = zab->dispute.since != 0;
 	inherit_dispute(zab);
 	if (!is_opposed && has_opponent_yielded(zab))
 		dispute_store(zab, 0, 0);
-	if (has_quorum(zab, digests->own, digests->disputed_since))
+	if (has_quorum(zab, digests->own, zab->dispute.since))
 		confirm(zab);
-	else if (!digests->is_on_probation && has_any_quorum(zab, digests->disputed_since))
+	else if (!zab->dispute.is_on_probation && has_any_quorum(zab, zab->dispute.since))
 		suspect_begin(zab, "a quorum agrees on another tree", digests->zxid);
 	else if (is_opposed)
 		dispute(zab);
@@ -231,8 +232,8 @@ void digests_note_delivery(struct zab *zab)
 
 void digests_take_own(struct zab *zab, zxid_t zxid, uint64_t digest)
 {
-	const struct digest_report own = {zab->config.myid, digest, zab->base,
-					  zab->digests.disputed_since, zab->digests.opponent};
+	const struct digest_report own = {zab->config.myid, digest, zab->durable.base,
+					  zab->dispute.since, zab->dispute.opponent};
 	struct digests *digests = &zab->digests;
 
 	if (!digests->is_open || zxid != digests->zxid)
@@ -249,13 +250,13 @@ void digests_take_own(struct zab *zab, zxid_t zxid, uint64_t digest)
 
 void zab_set_contradicted(struct zab *zab, zxid_t zxid)
 {
-	bool is_contradicted = zxid != 0 && zxid_epoch(zxid) != zab->digests.ignored_epoch;
+	bool is_contradicted = zxid != 0 && zxid_epoch(zxid) != zab->dispute.ignored_epoch;
 
-	if (is_contradicted == zab->digests.is_contradicted)
+	if (is_contradicted == zab->dispute.is_contradicted)
 		return;
-	zab->digests.is_contradicted = is_contradicted;
-	if (is_contradicted && !zab->digests.is_contradiction_stored)
-		zab->has_new_mark = true;
+	zab->dispute.is_contradicted = is_contradicted;
+	if (is_contradicted && !zab->dispute.is_contradiction_stored)
+		zab->storing.has_new_mark = true;
 	view_note_own_state(zab);
 }
 
@@ -264,7 +265,7 @@ void digests_note_role(struct zab *zab)
 	zab->digests.is_open = zab->digests.awaits_zxid = false;
 	/* The new leader may begin no round that would end the dispute. */
 	if (zab->is_serving && zab->state != ZAB_LEADING)
-		zab->digests.is_disputed = false;
+		zab->dispute.is_disputed = false;
 }
 
 /* ---- a learner ---- */
@@ -275,7 +276,7 @@ void digests_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 
 	if (!zab->config.compares_trees)
 		return;
-	if (zab->is_master)
+	if (zab_is_master(zab))
 		send_to_learners(zab, packet);
 	if (packet->type == ZAB_DIGEST_QUERY) {
 		begin_round(zab, packet->zxid);

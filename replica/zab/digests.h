@@ -4,7 +4,6 @@
 #include "replica/quorum/members.h"
 #include "replica/quorum/packet.h"
 #include "src/base/msec.h"
-#include "src/zk/jute.h"
 
 /*
  * The members compare their trees. The digest in a transaction shows only that a learner and its
@@ -54,15 +53,6 @@ struct digests {
 	uint64_t own;
 	struct digest_report reports[MEMBERS_MAX];
 	size_t report_count;
-
-	/* What is known of the own tree. */
-	bool is_disputed;     /* by the last round */
-	bool is_contradicted; /* by the last transaction */
-	bool is_contradiction_stored;
-	bool is_on_probation;  /* rule 2 */
-	zxid_t disputed_since; /* rule 1; 0: there is no dispute */
-	int64_t opponent;
-	uint32_t ignored_epoch; /* its leader was outvoted, so its digests mean nothing */
 };
 
 void digests_note_ping(struct zab *zab);

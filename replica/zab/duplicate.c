@@ -7,7 +7,7 @@
 #include "replica/zab/patience.h"
 #include "replica/zab/zab_impl.h"
 
-/* This is neither a zxid nor the number of a round (leader_sync.c). */
+/* This is neither a zxid nor the number of a round (leader_sync.h). */
 static zxid_t token_of(const struct learner *newcomer)
 {
 	return INT64_MIN / 2 - (zxid_t)(newcomer->link & UINT32_MAX);
@@ -42,7 +42,7 @@ bool duplicate_drop_if_replaced(struct zab *zab, struct learner *learner)
 
 void duplicate_note_vote(struct zab *zab, int64_t sid)
 {
-	struct learner *learner = zab_has_learners(zab) ? leader_find_server(zab, sid) : NULL;
+	struct learner *learner = leader_find_server(zab, sid);
 
 	if (learner)
 		(void)duplicate_drop_if_replaced(zab, learner); /* Nothing else depends on it. */

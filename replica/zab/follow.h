@@ -1,9 +1,10 @@
 #ifndef ZAB_FOLLOW_H
 #define ZAB_FOLLOW_H
 
+#include "replica/zab/destination.h"
 #include "replica/zab/zab.h"
 
-/* The state of a follower or an observer. */
+/* The state of a follower or an observer. It lives from learner_begin to learner_end. */
 
 enum follow_phase {
 	FOLLOW_CONNECTING,
@@ -21,10 +22,12 @@ struct follow {
 	enum follow_phase phase;
 	int64_t leader;
 	zab_link_t link;
+	struct destination destination;
 	uint32_t epoch;            /* of LEADERINFO */
 	struct identity identity;  /* what this server has once it has the leader's history */
 	struct voter_sets joint;   /* of LEADERINFO: they count until the epoch is established */
 	struct voter_sets leaders; /* of NEWLEADER: the only one from UPTODATE on */
+	struct members members;    /* of NEWLEADER: committed with UPTODATE */
 	zxid_t snapshot;           /* of SNAP; else INT64_MIN */
 	zxid_t acked;              /* proposals above it are to be acked, once logged */
 	zxid_t pinged;             /* of the last PING, for its answer */
@@ -44,6 +47,9 @@ struct follow {
 	bool is_last_look;
 	msec_t silence_ms;
 	msec_t silent_at_ms; /* The learner checks for silence then; INT64_MAX: never. */
+	/* The last VIEW of the current leader; it has no members before the first. */
+	struct ensemble_view told;
+	msec_t told_ms;
 };
 
 #endif

@@ -25,8 +25,8 @@ static void send(struct zab *zab, zab_link_t link, enum zab_packet_type type, in
 static void follow_target(struct zab *zab, int64_t target)
 {
 	ASSERT(!zab->is_leaving);
-	zab->appointed = target;
-	zab->is_handed_over = true;
+	zab->looking.appointed = target;
+	zab->looking.is_handed_over = true;
 	zab_leave(zab, LOG_LEVEL_INFO, "the leadership is handed over to server %lld",
 		  (long long)target);
 }
@@ -42,15 +42,15 @@ static void enter(struct zab *zab, enum handover_phase phase)
 		[HANDOVER_PASSING] = PAUSE_LIMIT_MS,
 	};
 
-	zab->lead.handover.phase = phase;
-	zab->lead.handover.deadline_ms = zab->now_ms + limits_ms[phase];
+	zab->lead->handover.phase = phase;
+	zab->lead->handover.deadline_ms = zab->now_ms + limits_ms[phase];
 }
 
 static void give_up(struct zab *zab, const char *why)
 {
 	zab_log(zab, LOG_LEVEL_WARN, "the handover to server %lld has failed: %s",
-		(long long)zab->lead.handover.target, why);
-	zab->lead.handover.phase = HANDOVER_NONE;
+		(long long)zab->lead->handover.target, why);
+	zab->lead->handover.phase = HANDOVER_NONE;
 	zab->view.is_due = true;
 }
 
@@ -68,11 +68,11 @@ static void begin(struct zab *zab, int64_t target, bool is_for_disk)
 		return;
 	}
 	zab_log(zab, LOG_LEVEL_INFO, "offers the leadership to server %lld", (long long)target);
-	zab->lead.handover.target = target;
-	zab->lead.handover.is_for_disk = is_for_disk;
-	zab->lead.handover.link = leader_find_server(zab, target)->link;
+	zab->lead->handover.target = target;
+	zab->lead->handover.is_for_disk = is_for_disk;
+	zab->lead->handover.link = leader_find_server(zab, target)->link;
 	enter(zab, HANDOVER_OFFERING);
-	send(zab, zab->lead.handover.link, ZAB_HANDOVER_OFFER, target);
+	send(zab, zab->lead->handover.link, ZAB_HANDOVER_OFFER, target);
 }
 
 /* Returns the possible target that has logged most, or NULL. The server absent does not count. */
@@ -113,13 +113,13 @@ static void begin_if_disk_is_slow(struct zab *zab)
 
 void zab_note_unreadable(struct zab *zab)
 {
-	if (zab->state == ZAB_LEADING && zab->now_ms >= zab->lead.handover.unreadable_rest_ms)
-		zab->lead.handover.is_unreadable = true;
+	if (zab->state == ZAB_LEADING && zab->now_ms >= zab->lead->handover.unreadable_rest_ms)
+		zab->lead->handover.is_unreadable = true;
 }
 
 static void begin_if_unreadable(struct zab *zab)
 {
-	struct handover *handover = &zab->lead.handover;
+	struct handover *handover = &zab->lead->handover;
 	const struct learner *target;
 
 	if (!zab->config.version || !handover->is_unreadable || handover_is_changing(zab))
@@ -140,14 +140,14 @@ void handover_request(struct zab *zab, int64_t target)
 		return;
 	if (zab->state == ZAB_LEADING)
 		begin(zab, target, false);
-	else if (zab->view.told.member_count > 0)
-		send(zab, zab->follow.link, ZAB_HANDOVER_REQUEST, target);
+	else if (zab->follow->told.member_count > 0)
+		send(zab, zab->follow->link, ZAB_HANDOVER_REQUEST, target);
 }
 
 void handover_take_from_learner(struct zab *zab, const struct learner *learner,
 				const struct zab_packet *packet)
 {
-	const struct handover *handover = &zab->lead.handover;
+	const struct handover *handover = &zab->lead->handover;
 
 	if (learner->phase != LEARNER_SYNCED || !learner->has_extensions)
 		return;
@@ -174,27 +174,27 @@ static bool is_drained(const struct zab *zab, const struct learner *target)
 	zxid_t end = zab_appended(zab);
 
 	return zab->known >= end && target->acked >= end &&
-	       (zab->logged == end || zab->lead.handover.is_for_disk);
+	       (zab->durable.logged == end || zab->lead->handover.is_for_disk);
 }
 
 /* The target listens by now, so nobody has to connect twice. */
 static void pass(struct zab *zab)
 {
-	int64_t target = zab->lead.handover.target;
+	int64_t target = zab->lead->handover.target;
 
 	leader_for_each(zab, learner)
 	{
 		if (learner->phase == LEARNER_SYNCED && learner->has_extensions)
 			send(zab, learner->link, ZAB_HANDOVER, target);
 	}
-	if (zab->lead.handover.is_for_disk)
+	if (zab->lead->handover.is_for_disk)
 		slow_disk_rest(zab);
 	follow_target(zab, target);
 }
 
 bool handover_advance(struct zab *zab)
 {
-	const struct handover *handover = &zab->lead.handover;
+	const struct handover *handover = &zab->lead->handover;
 	const struct learner *target;
 
 	ASSERT(!zab->is_leaving);
@@ -203,7 +203,7 @@ bool handover_advance(struct zab *zab)
 	if (handover->phase == HANDOVER_NONE)
 		return false;
 	target = leader_find(zab, handover->link);
-	if (zab_last_seen(zab) || zab->lead.successor != zab->config.myid ||
+	if (zab_last_seen(zab) || zab->lead->successor != zab->config.myid ||
 	    !members_is_voter(&zab->committed_members, handover->target)) {
 		give_up(zab, "the ensemble is being reconfigured");
 	} else if (!target && handover->phase == HANDOVER_PASSING &&
@@ -238,15 +238,17 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 		follow_target(zab, target);
 	} else if (target == zab->config.myid && zab_rights(zab).stand == RIGHTS_STANDS_FIRST &&
 		   !slow_disk_declines(zab)) {
-		zab->follow.is_offered = true;
-		zab->has_new_mark = true; /* storing the epochs again shows that the disk works */
+		zab->follow->is_offered = true;
+		zab->storing.has_new_mark =
+			true; /* storing the epochs again shows that the disk works */
 	}
 }
 
 void handover_answer_offer(struct zab *zab)
 {
-	if (!zab->follow.is_offered || zab->has_new_mark || zab->pending_count > 0)
+	if (!zab->follow || !zab->follow->is_offered || zab->storing.has_new_mark ||
+	    zab->storing.pending_count > 0)
 		return;
-	zab->follow.is_offered = false;
-	send(zab, zab->follow.link, ZAB_HANDOVER_READY, zab->config.myid);
+	zab->follow->is_offered = false;
+	send(zab, zab->follow->link, ZAB_HANDOVER_READY, zab->config.myid);
 }

@@ -14,8 +14,8 @@ static bool takes_part(const struct zab *zab, const struct ensemble_member *memb
 
 bool handover_is_changing(const struct zab *zab)
 {
-	return zab->lead.handover.phase != HANDOVER_NONE || zab_last_seen(zab) ||
-	       zab->lead.successor != zab->config.myid;
+	return zab->lead->handover.phase != HANDOVER_NONE || zab_last_seen(zab) ||
+	       zab->lead->successor != zab->config.myid;
 }
 
 static enum ensemble_obstacle obstacle_of(const struct zab *zab,

@@ -160,7 +160,7 @@ static void write_serving(struct ensemble_view *view)
 
 static void write_without_view(const struct zab *zab, struct ensemble_view *view)
 {
-	long long upstream = zab->follow.leader;
+	long long upstream = zab->follow->leader;
 
 	if (view->leader == ENSEMBLE_NOT_KNOWN) {
 		summarize(view,
@@ -210,7 +210,7 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 	else if (!zab_is_drained(zab))
 		ensemble_advise(view, "This server cannot vote before its disk has finished "
 				      "writing. If that lasts, check the disk.");
-	else if (!zab->has_said_kept_out)
+	else if (!zab->strangers.has_said_kept_out)
 		ensemble_advise(view, "An election is in progress. If it lasts, check that all "
 				      "voters can reach each other's election and quorum ports.");
 	if (newest)
@@ -222,22 +222,21 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 
 static void explain_joining(const struct zab *zab, struct ensemble_view *view)
 {
-	long long leader = zab->follow.leader;
-
-	if (zab->state == ZAB_LEADING) {
+	if (!zab->follow) {
 		summarize(view, "This server was elected, and waits for a quorum to follow it.");
 		ensemble_advise(view,
 				"If that lasts, check that the others can reach this server's "
 				"quorum port, and check the disks.");
-	} else if (zab->follow.phase == FOLLOW_CONNECTING) {
-		summarize(view, "This server is not connected to its leader, server %lld.", leader);
+	} else if (zab->follow->phase == FOLLOW_CONNECTING) {
+		summarize(view, "This server is not connected to its leader, server %lld.",
+			  (long long)zab->follow->leader);
 		ensemble_advise(
 			view, "Check that the quorum port of server %lld can be reached from here.",
-			leader);
+			(long long)zab->follow->leader);
 	} else {
 		summarize(view,
 			  "This server is catching up with server %lld, and serves after that.",
-			  leader);
+			  (long long)zab->follow->leader);
 	}
 }
 

@@ -19,12 +19,12 @@ enum { PREDECESSOR_SILENCES = 5 };
 bool heartbeat_is_active(const struct zab *zab)
 {
 	return zab->state == ZAB_LEADING ? zab->config.heartbeat_ms > 0
-					 : zab->follow.has_heartbeats;
+					 : zab->follow && zab->follow->has_heartbeats;
 }
 
 bool heartbeat_has_keeper_writes(const struct zab *zab)
 {
-	return zab->state == ZAB_LEADING || zab->follow.has_keeper_writes;
+	return zab->state == ZAB_LEADING || (zab->follow && zab->follow->has_keeper_writes);
 }
 
 struct zab_lease zab_get_lease(const struct zab *zab)
@@ -41,9 +41,9 @@ static msec_t predecessor_due_ms(const struct zab *zab)
 {
 	msec_t silence_ms = zab->config.silence_ms;
 
-	if (zab->lead.began_ms - zab->lead.predecessor_ms < silence_ms)
+	if (zab->lead->began_ms - zab->lead->predecessor_ms < silence_ms)
 		return ZAB_NEVER_MS;
-	return zab->lead.predecessor_ms +
+	return zab->lead->predecessor_ms +
 	       msec_min(zab_sync_limit_ms(zab), PREDECESSOR_SILENCES * silence_ms);
 }
 
@@ -53,8 +53,8 @@ static bool is_stalled(const struct zab *zab, msec_t now_ms)
 	msec_t limit_ms =
 		msec_max(zab->config.tick_ms, SILENT_HEARTBEATS * zab->config.heartbeat_ms);
 
-	return now_ms - zab->syncs.confirmed_ms > limit_ms ||
-	       (leader_awaits_commit(zab) && now_ms - zab->lead.awaited_since_ms > limit_ms);
+	return now_ms - zab->lead->syncs.confirmed_ms > limit_ms ||
+	       (leader_awaits_commit(zab) && now_ms - zab->lead->awaited_since_ms > limit_ms);
 }
 
 msec_t zab_expiry_pause_end_ms(const struct zab *zab, msec_t now_ms)
@@ -85,15 +85,15 @@ uint32_t heartbeat_next_moves_since(const struct zab *zab)
 		return 0;
 	if (MUTATES(zab, ZAB_MUTATION_ALL_LOG_MOVES))
 		return 1;
-	return zab->moves_since != 0 ? zab->moves_since : zab->current_epoch + 1;
+	return zab->moves_since != 0 ? zab->moves_since : zab->durable.current_epoch + 1;
 }
 
 static bool is_replaceable(const struct zab *zab)
 {
 	struct zab_voters voters;
 
-	if (zab->is_master)
-		return zab->follow.is_replaceable;
+	if (zab_is_master(zab))
+		return zab->follow->is_replaceable;
 	zab_voters_init(zab, &voters);
 	leader_for_each(zab, learner)
 	{
@@ -143,7 +143,7 @@ static struct zab_lease grant_lease(const struct zab *zab, struct learner *learn
 bool heartbeat_wants_early_report(const struct zab *zab, const struct learner *learner)
 {
 	return (learner->phase == LEARNER_SYNCING || learner->phase == LEARNER_ACKED) &&
-	       learner->heartbeat.is_wanted && zab->lead.phase == LEAD_ESTABLISHED;
+	       learner->heartbeat.is_wanted && zab->lead->phase == LEAD_ESTABLISHED;
 }
 
 void heartbeat_send(struct zab *zab, struct learner *learner)
@@ -156,7 +156,7 @@ void heartbeat_send(struct zab *zab, struct learner *learner)
 		return;
 	heartbeat = (struct zab_heartbeat){
 		.lease = grant_lease(zab, learner),
-		.moves_since = zab->is_master ? zab->moves_since : zab->lead.moves_since,
+		.moves_since = zab_is_master(zab) ? zab->moves_since : zab->lead->moves_since,
 		.silence_ms = (int32_t)msec_min(zab->config.silence_ms, INT32_MAX),
 		.is_replaceable = is_replaceable(zab),
 		.has_keeper_writes = heartbeat_has_keeper_writes(zab),
@@ -183,10 +183,10 @@ static void watch_reports(struct zab *zab, struct learner *learner)
 void heartbeat_send_all(struct zab *zab)
 {
 	if (!heartbeat_is_active(zab)) {
-		zab->lead.heartbeat_at_ms = INT64_MAX;
+		zab->lead->heartbeat_at_ms = INT64_MAX;
 		return;
 	}
-	zab->lead.heartbeat_at_ms = zab->now_ms + zab->config.heartbeat_ms;
+	zab->lead->heartbeat_at_ms = zab->now_ms + zab->config.heartbeat_ms;
 	leader_sync_renew(zab);
 	leader_for_each(zab, learner)
 	{
@@ -217,7 +217,7 @@ static void advance(const struct zab *zab, msec_t *known_ms, msec_t told_ms)
 
 void heartbeat_take_from_leader(struct zab *zab, struct bytes data)
 {
-	struct follow *follow = &zab->follow;
+	struct follow *follow = zab->follow;
 	struct zab_heartbeat heartbeat;
 
 	if (zab->config.heartbeat_ms == 0 || zab_heartbeat_read(data, &heartbeat) < 0)
@@ -240,14 +240,15 @@ void zab_sessions_reported(struct zab *zab)
 {
 	const struct zab_packet packet = zab_plain(ZAB_HEARTBEAT, zab->now_ms);
 
-	if (zab->follow.owes_heartbeat && !zab->is_dead)
-		zab_send_packet(zab, zab->follow.link, &packet);
-	zab->follow.owes_heartbeat = false;
+	if (zab->is_dead || !zab->follow || !zab->follow->owes_heartbeat)
+		return;
+	zab_send_packet(zab, zab->follow->link, &packet);
+	zab->follow->owes_heartbeat = false;
 }
 
 void heartbeat_note_heard(struct zab *zab)
 {
-	struct follow *follow = &zab->follow;
+	struct follow *follow = zab->follow;
 
 	follow->is_last_look = false;
 	follow->silent_at_ms = follow->is_replaceable && follow->phase == FOLLOW_BROADCAST
@@ -258,7 +259,7 @@ void heartbeat_note_heard(struct zab *zab)
 /* A late timer shows that this server was stalled, so it looks once more. */
 void heartbeat_check_silence(struct zab *zab)
 {
-	struct follow *follow = &zab->follow;
+	struct follow *follow = zab->follow;
 
 	if (follow->is_last_look && zab->now_ms - follow->silent_at_ms <= LAST_LOOK_MS) {
 		zab_leave(zab, LOG_LEVEL_WARN,

@@ -18,7 +18,7 @@
  * The leader itself waits syncLimit for its learners, and a learner that leaves alone comes back.
  *
  * Leases (struct zab_lease). With each heartbeat the leader begins a round of PINGs, which Apache's
- * followers answer too (leader_sync.c). A quorum's answer shows that it had no successor when the
+ * followers answer too (leader_sync.h). A quorum's answer shows that it had no successor when the
  * round began. It translates that time to each learner's clock, and errs towards the past. An
  * observer master does the same with the lease that it has received.
  *
@@ -66,7 +66,7 @@ void heartbeat_take_from_learner(struct zab *zab, struct learner *learner, msec_
 void heartbeat_take_from_leader(struct zab *zab, struct bytes data);
 /* The leader is not silent. */
 void heartbeat_note_heard(struct zab *zab);
-/* Call it when follow.silent_at_ms has come. */
+/* Call it when follow->silent_at_ms has come. */
 void heartbeat_check_silence(struct zab *zab);
 
 /* ---- both ---- */

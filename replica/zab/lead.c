@@ -2,21 +2,19 @@
 
 #include "replica/zab/zab_impl.h"
 
-bool zab_has_learners(const struct zab *zab)
-{
-	return zab->state == ZAB_LEADING || zab->is_master;
-}
-
 struct learner *leader_next(const struct zab *zab, const struct learner *learner)
 {
-	const struct list *at = learner ? learner->link_in_list.next : zab->lead.learners.next;
+	const struct list *head;
 
-	while (at != &zab->lead.learners) {
+	if (!zab->lead)
+		return NULL;
+	head = &zab->lead->learners;
+	for (const struct list *at = learner ? learner->link_in_list.next : head->next; at != head;
+	     at = at->next) {
 		struct learner *next = list_item(at, struct learner, link_in_list);
 
 		if (next->phase != LEARNER_GONE)
 			return next;
-		at = at->next;
 	}
 	return NULL;
 }
@@ -35,7 +33,7 @@ struct learner *leader_find_server(const struct zab *zab, int64_t sid)
 
 zxid_t leader_committed(const struct zab *zab)
 {
-	return zab->known > zab->lead.history ? zab->known : zab->lead.history;
+	return zab->known > zab->lead->history ? zab->known : zab->lead->history;
 }
 
 bool leader_awaits_commit(const struct zab *zab)
@@ -45,5 +43,5 @@ bool leader_awaits_commit(const struct zab *zab)
 
 bool leader_needs_former(const struct zab *zab)
 {
-	return zab->known < zab->lead.former_until;
+	return zab->known < zab->lead->former_until;
 }

@@ -8,14 +8,15 @@
 #include "replica/zab/zab.h"
 #include "src/base/list.h"
 
-/* The state of a leader or an observer master, and of each link to a learner. */
+/*
+ * The state of a leader or an observer master, and of each link to a learner. It lives from
+ * leader_begin or master_begin to leader_end. A server without it has no learners to find.
+ */
 
 enum { ZAB_LINKS_MAX = 2 * MEMBERS_MAX };
 
 /* Above it zxids would be negative. */
 enum { LEADER_EPOCH_MAX = INT32_MAX };
-
-/* ---- what a leader knows of one link to its quorum port ---- */
 
 enum learner_phase {
 	LEARNER_CONNECTED, /* -> FOLLOWERINFO or OBSERVERINFO */
@@ -30,7 +31,7 @@ enum learner_phase {
 	LEARNER_GONE,      /* unlinked at the end of the event */
 };
 
-/* The state of a learner that catches up (leader_feed.c). */
+/* The state of a learner that catches up (leader_feed.h). */
 struct feed {
 	bool is_behind; /* the broadcast skips it */
 	struct history backlog;
@@ -66,7 +67,7 @@ struct learner {
 	zxid_t acked;          /* cumulative, behind its ack of NEWLEADER */
 	zxid_t watched;        /* a PROPOSAL whose ack is overdue at watched_until_ms; 0: none */
 	msec_t watched_until_ms;
-	int64_t confirmed;  /* the last round of PINGs that it has answered (leader_sync.c) */
+	int64_t confirmed;  /* the last round of PINGs that it has answered (leader_sync.h) */
 	msec_t deadline_ms; /* INT64_MAX while its stream is on the way */
 	msec_t heard_ms;
 	bool has_extensions; /* it knows views and handovers */
@@ -77,48 +78,6 @@ struct learner {
 	struct duplicate_probe probe;
 	struct feed feed;
 	struct heartbeat_peer heartbeat;
-};
-
-enum lead_phase {
-	LEAD_DISCOVERY, /* -> a quorum's infos */
-	LEAD_PROMISES,  /* -> a quorum's ACKEPOCHs, the own acceptedEpoch durable */
-	LEAD_SYNC,      /* -> a quorum's acks of NEWLEADER, the own currentEpoch durable */
-	LEAD_ESTABLISHED,
-};
-
-struct lead {
-	enum lead_phase phase;
-	uint32_t epoch; /* 0: not fixed yet */
-	zxid_t history; /* the last that was logged when we began to lead */
-	zxid_t proposed;
-	zxid_t informed; /* the last commit that the broadcast has sent */
-	struct identity
-		identity; /* of this epoch: the own one, or a new one if this leader founds */
-	/* What was proposed up to there needs a quorum of the former configuration, too. */
-	zxid_t former_until;
-	/* The leader by the committed configuration: if that is another, or ZAB_NOBODY, this leader
-	 * commits no more, and goes when its followers have gone, or then. */
-	int64_t successor;
-	msec_t retire_at_ms;
-	struct list learners; /* in the order of their connecting */
-	size_t learner_count;
-	int64_t promises[MEMBERS_MAX]; /* voters whose ACKEPOCH counted; they stay so */
-	size_t promise_count;
-	msec_t deadline_ms;     /* of the phase */
-	msec_t lonely_until_ms; /* too few are connected; INT64_MAX: enough are */
-	msec_t began_ms;
-	msec_t predecessor_ms; /* The previous leader is known to have had a quorum then. */
-	msec_t silence_ms;     /* when a voter was last dropped for not answering */
-	/* Established, while the own log has something to write: it moves on from there in time. */
-	bool is_log_busy;
-	zxid_t log_at;
-	msec_t log_until_ms;
-	msec_t awaited_since_ms; /* The next commit has been awaited since then. */
-	msec_t ping_at_ms;
-	msec_t heartbeat_at_ms;
-	uint32_t moves_since;
-	msec_t check_at_ms;
-	struct handover handover;
 };
 
 /* Syncs of one link that wait for the same things. */
@@ -147,11 +106,53 @@ struct zab_syncs {
 	msec_t asked_ms[ZAB_ROUNDS_MAX]; /* when each round in flight began, as a ring */
 };
 
+enum lead_phase {
+	LEAD_DISCOVERY, /* -> a quorum's infos */
+	LEAD_PROMISES,  /* -> a quorum's ACKEPOCHs, the own acceptedEpoch durable */
+	LEAD_SYNC,      /* -> a quorum's acks of NEWLEADER, the own currentEpoch durable */
+	LEAD_ESTABLISHED,
+};
+
+struct lead {
+	enum lead_phase phase;
+	uint32_t epoch; /* 0: not fixed yet */
+	zxid_t history; /* the last that was logged when we began to lead */
+	zxid_t proposed;
+	zxid_t informed; /* the last commit that the broadcast has sent */
+	struct identity
+		identity; /* of this epoch: the own one, or a new one if this leader founds */
+	/* What was proposed up to there needs a quorum of the former configuration, too. */
+	zxid_t former_until;
+	struct members former_members;
+	/* The leader by the committed configuration: if that is another, or ZAB_NOBODY, this leader
+	 * commits no more, and goes when its followers have gone, or then. */
+	int64_t successor;
+	msec_t retire_at_ms;
+	struct list learners; /* in the order of their connecting */
+	size_t learner_count;
+	int64_t promises[MEMBERS_MAX]; /* voters whose ACKEPOCH counted; they stay so */
+	size_t promise_count;
+	msec_t deadline_ms;     /* of the phase */
+	msec_t lonely_until_ms; /* too few are connected; INT64_MAX: enough are */
+	msec_t began_ms;
+	msec_t predecessor_ms; /* The previous leader is known to have had a quorum then. */
+	msec_t silence_ms;     /* when a voter was last dropped for not answering */
+	/* Established, while the own log has something to write: it moves on from there in time. */
+	bool is_log_busy;
+	zxid_t log_at;
+	msec_t log_until_ms;
+	msec_t awaited_since_ms; /* The next commit has been awaited since then. */
+	msec_t ping_at_ms;
+	msec_t heartbeat_at_ms;
+	uint32_t moves_since;
+	msec_t check_at_ms;
+	struct handover handover;
+	struct zab_syncs syncs;
+};
+
 #define leader_for_each(zab, at)                                                                   \
 	for (struct learner *at = leader_next((zab), NULL); at; at = leader_next((zab), at))
 
-/* Whether links that are accepted are learners'. */
-bool zab_has_learners(const struct zab *zab);
 /* The learner after one (NULL: the first) that is not gone; NULL at the end. */
 struct learner *leader_next(const struct zab *zab, const struct learner *learner);
 struct learner *leader_find(const struct zab *zab, zab_link_t link);

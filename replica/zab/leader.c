@@ -18,19 +18,21 @@
 #include "replica/zab/storage.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 
 static void enter(struct zab *zab, enum lead_phase phase)
 {
-	zab->lead.phase = phase;
-	zab->lead.deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
+	zab->lead->phase = phase;
+	zab->lead->deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
 }
 
 void leader_begin(struct zab *zab)
 {
-	ASSERT(list_is_empty(&zab->lead.learners));
-	zab->lead = (struct lead){
-		.history = zab->logged,
-		.identity = zab->identity,
+	ASSERT(!zab->lead && !zab->follow);
+	zab->lead = mem_alloc(sizeof(*zab->lead));
+	*zab->lead = (struct lead){
+		.history = zab->durable.logged,
+		.identity = zab->durable.identity,
 		.lonely_until_ms = zab->now_ms + leader_first_lonely_limit_ms(zab),
 		.began_ms = zab->now_ms,
 		.predecessor_ms = zab->lease.backed_ms,
@@ -39,11 +41,11 @@ void leader_begin(struct zab *zab)
 		.successor = zab->config.myid,
 		.retire_at_ms = INT64_MAX,
 	};
-	list_init(&zab->lead.learners);
+	list_init(&zab->lead->learners);
 	if (!zab_traits(zab).is_of_ensemble)
-		zab->lead.identity.id = zab->config.founding_id;
-	if (zab->accepted_epoch > zab->accepted_max)
-		zab->accepted_max = zab->accepted_epoch;
+		zab->lead->identity.id = zab->config.founding_id;
+	if (zab->durable.accepted_epoch > zab->accepted_max)
+		zab->accepted_max = zab->durable.accepted_epoch;
 	if (zab_members_epoch(zab) > zab->accepted_max)
 		zab->accepted_max = zab_members_epoch(zab);
 	enter(zab, LEAD_DISCOVERY);
@@ -74,9 +76,9 @@ void leader_link_closed(struct zab *zab, struct learner *learner)
 {
 	learner->link = ZAB_LINK_NONE;
 	leader_drop(zab, learner, LOG_LEVEL_INFO, "the connection has ended");
-	if (!zab->is_master && !zab_last_seen(zab) && zab->lead.successor == zab->config.myid &&
-	    !has_quorum(zab, LEARNER_INFORMED))
-		zab->lead.check_at_ms = zab->now_ms;
+	if (!zab_is_master(zab) && !zab_last_seen(zab) &&
+	    zab->lead->successor == zab->config.myid && !has_quorum(zab, LEARNER_INFORMED))
+		zab->lead->check_at_ms = zab->now_ms;
 }
 
 static bool has_promises(const struct zab *zab)
@@ -85,8 +87,8 @@ static bool has_promises(const struct zab *zab)
 
 	zab_voters_init(zab, &voters);
 	zab_voters_add(&voters, zab->config.myid);
-	for (size_t i = 0; i < zab->lead.promise_count; i++)
-		zab_voters_add(&voters, zab->lead.promises[i]);
+	for (size_t i = 0; i < zab->lead->promise_count; i++)
+		zab_voters_add(&voters, zab->lead->promises[i]);
 	return zab_is_quorum(zab, &voters);
 }
 
@@ -116,9 +118,9 @@ static bool are_members_enough(const struct zab *zab, enum learner_phase phase)
 	if (zab_rights(zab).count < RIGHTS_COUNTS_IN_FORMATION ||
 	    zab->election.right == ELECTION_BEGINS)
 		zab_voters_add(&voters, zab->config.myid);
-	for (size_t i = 0; i < zab->lead.promise_count; i++)
-		if (leader_takes_for_member(zab, zab->lead.promises[i]))
-			zab_voters_add(&voters, zab->lead.promises[i]);
+	for (size_t i = 0; i < zab->lead->promise_count; i++)
+		if (leader_takes_for_member(zab, zab->lead->promises[i]))
+			zab_voters_add(&voters, zab->lead->promises[i]);
 	leader_for_each(zab, learner)
 	{
 		if (learner->is_voter && learner->phase >= phase &&
@@ -136,7 +138,7 @@ static bool has_enough(const struct zab *zab, enum learner_phase phase)
 {
 	const struct election *election = &zab->election;
 
-	if (zab->lead.phase >= LEAD_SYNC)
+	if (zab->lead->phase >= LEAD_SYNC)
 		return has_quorum(zab, phase);
 	if (are_members_enough(zab, phase))
 		return true;
@@ -149,8 +151,8 @@ static bool has_enough(const struct zab *zab, enum learner_phase phase)
 /* Whether the learner's answer to LEADERINFO counts for nobody: a second one doesn't come. */
 static bool has_promised_nothing(const struct zab *zab, const struct learner *learner)
 {
-	return zab->lead.phase == LEAD_PROMISES && learner->phase == LEARNER_PROMISED &&
-	       !leader_has_promise(&zab->lead, learner->sid);
+	return zab->lead->phase == LEAD_PROMISES && learner->phase == LEARNER_PROMISED &&
+	       !leader_has_promise(zab->lead, learner->sid);
 }
 
 /*
@@ -180,7 +182,7 @@ static bool can_reach_quorum(const struct zab *zab)
 /* A leader doesn't wait for learners that elected it and have gone since. */
 static bool is_deserted(struct zab *zab)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	if (lead->phase == LEAD_ESTABLISHED || MUTATES(zab, ZAB_MUTATION_WAIT_FOR_GONE))
 		return false;
@@ -197,7 +199,7 @@ static bool is_deserted(struct zab *zab)
 
 static bool has_voter_set_space(struct zab *zab)
 {
-	struct voter_sets voter_sets = zab->voter_sets;
+	struct voter_sets voter_sets = zab->storing.voter_sets;
 
 	if (voter_sets_add(&voter_sets, &zab->committed_members))
 		return true;
@@ -219,7 +221,7 @@ static void establish(struct zab *zab)
 /* Nobody in the quorum has accepted this epoch before. All store it at the same time. */
 static void fix_epoch(struct zab *zab)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	lead->epoch = zab->accepted_max + 1;
 	if (MUTATES(zab, ZAB_MUTATION_REUSE_EPOCH) && zab->accepted_max > 0)
@@ -229,7 +231,7 @@ static void fix_epoch(struct zab *zab)
 		lead->proposed = lead->history;
 	ASSERT(lead->proposed >= lead->history);
 	zab_begin_members(zab);
-	zab_set_epochs(zab, lead->epoch, zab->current_epoch, zab->standing);
+	zab_set_epochs(zab, lead->epoch, zab->durable.current_epoch, zab->durable.standing);
 	enter(zab, LEAD_PROMISES);
 	leader_for_each(zab, learner) if (learner->phase == LEARNER_INFORMED)
 		leader_ask_promise(zab, learner);
@@ -237,10 +239,11 @@ static void fix_epoch(struct zab *zab)
 
 static void enter_epoch(struct zab *zab, enum zab_standing standing)
 {
-	zab->next_identity = zab->lead.identity;
-	zab->moves_since = zab->lead.moves_since;
-	(void)voter_sets_add(&zab->voter_sets, &zab->committed_members); /* has_voter_set_space */
-	zab_set_epochs(zab, zab->lead.epoch, zab->lead.epoch, standing);
+	zab->storing.identity = zab->lead->identity;
+	zab->moves_since = zab->lead->moves_since;
+	(void)voter_sets_add(&zab->storing.voter_sets,
+			     &zab->committed_members); /* has_voter_set_space */
+	zab_set_epochs(zab, zab->lead->epoch, zab->lead->epoch, standing);
 }
 
 /*
@@ -255,14 +258,14 @@ static bool may_share_history(struct zab *zab)
 	struct standing_traits traits = zab_traits(zab);
 
 	if (traits.may_lack_writes) {
-		if (zab->pending_count == 0)
+		if (zab->storing.pending_count == 0)
 			enter_epoch(zab, ZAB_MEMBER);
 		return false;
 	}
 	if (!traits.is_alone || MUTATES(zab, ZAB_MUTATION_FORMING_ENDS_EARLY) ||
-	    (traits.is_of_ensemble && zab->current_epoch == zab->lead.epoch))
+	    (traits.is_of_ensemble && zab->durable.current_epoch == zab->lead->epoch))
 		return true;
-	if (zab->pending_count == 0)
+	if (zab->storing.pending_count == 0)
 		enter_epoch(zab, ZAB_FORMING);
 	return false;
 }
@@ -274,7 +277,7 @@ static bool may_establish(const struct zab *zab)
 
 bool leader_advance(struct zab *zab)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	if (is_deserted(zab))
 		return true;
@@ -288,12 +291,12 @@ bool leader_advance(struct zab *zab)
 			fix_epoch(zab);
 		return true;
 	case LEAD_PROMISES:
-		if (zab->pending_count > 0 && !MUTATES(zab, ZAB_MUTATION_SKIP_OWN_PROMISE))
+		if (zab->storing.pending_count > 0 && !MUTATES(zab, ZAB_MUTATION_SKIP_OWN_PROMISE))
 			return false;
 		if (!has_promises(zab) || !has_enough(zab, LEARNER_PROMISED) ||
 		    !may_share_history(zab))
 			return false;
-		if (zab->current_epoch != lead->epoch && may_establish(zab))
+		if (zab->durable.current_epoch != lead->epoch && may_establish(zab))
 			enter_epoch(zab, ZAB_MEMBER);
 		enter(zab, LEAD_SYNC);
 		lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
@@ -303,9 +306,9 @@ bool leader_advance(struct zab *zab)
 	case LEAD_SYNC:
 		if (!may_establish(zab))
 			return leader_suspect_advance(zab);
-		if (zab->current_epoch != lead->epoch && zab->pending_count == 0)
+		if (zab->durable.current_epoch != lead->epoch && zab->storing.pending_count == 0)
 			enter_epoch(zab, ZAB_MEMBER); /* it was a suspect until now */
-		if (zab->current_epoch != lead->epoch || zab->pending_count > 0 ||
+		if (zab->durable.current_epoch != lead->epoch || zab->storing.pending_count > 0 ||
 		    !has_quorum(zab, LEARNER_ACKED))
 			return false;
 		if (!zab_traits(zab).is_confirmed) {

@@ -10,7 +10,7 @@
  *	PROMISES    a quorum has sent ACKEPOCH, the own acceptedEpoch is durable
  *	            -> DIFF, TRUNC or SNAP, NEWLEADER
  *	SYNC        a quorum has acknowledged NEWLEADER, the own currentEpoch is durable
- *	ESTABLISHED -> UPTODATE; leader_broadcast.c
+ *	ESTABLISHED -> UPTODATE; leader_broadcast.h
  *
  * Where a formation has elected it (zab/formation.h) all voters take the part of the quorum
  * in the first two: so all have accepted the epoch before anybody has it, and a disk that

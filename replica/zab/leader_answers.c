@@ -31,12 +31,12 @@ void leader_answer(struct zab *zab, zab_link_t link, const struct zab_packet *pa
 		return;
 	feed = &learner->feed;
 	/* A batch may have brought every commit, although the learner is still behind. */
-	if (!feed->is_behind || learner->informed >= zab->lead.informed) {
+	if (!feed->is_behind || learner->informed >= zab->lead->informed) {
 		zab_send_packet(zab, learner->link, packet);
 		return;
 	}
 	answer = mem_alloc(sizeof(*answer));
-	answer->after = zab->lead.informed;
+	answer->after = zab->lead->informed;
 	answer->packet = zab_encode(zab, packet);
 	list_append(&feed->answers, &answer->link);
 	feed->answers_size += sizeof(*answer) + answer->packet->size;

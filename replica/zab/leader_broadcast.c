@@ -25,7 +25,8 @@
 
 static zxid_t own_ack(const struct zab *zab)
 {
-	return MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED) ? zab_appended(zab) : zab->logged;
+	return MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED) ? zab_appended(zab)
+								 : zab->durable.logged;
 }
 
 static void add_ackers(const struct zab *zab, zxid_t zxid, struct zab_voters *voters)
@@ -49,7 +50,7 @@ static void add_ackers(const struct zab *zab, zxid_t zxid, struct zab_voters *vo
 
 static bool is_acked(const struct zab *zab, zxid_t zxid)
 {
-	zxid_t until = zab->lead.former_until < zxid ? zab->lead.former_until : zxid;
+	zxid_t until = zab->lead->former_until < zxid ? zab->lead->former_until : zxid;
 	struct zab_voters voters;
 
 	add_ackers(zab, zxid, &voters);
@@ -58,7 +59,7 @@ static bool is_acked(const struct zab *zab, zxid_t zxid)
 	if (!leader_needs_former(zab))
 		return true;
 	add_ackers(zab, until, &voters);
-	return zab_voters_are_quorum_of(&voters, &zab->former_members);
+	return zab_voters_are_quorum_of(&voters, &zab->lead->former_members);
 }
 
 /* The highest of the acks that a quorum has reached or passed. Acks are cumulative. */
@@ -79,20 +80,20 @@ static zxid_t quorum_acked(const struct zab *zab)
 
 static void begin_to_retire(struct zab *zab, int64_t successor)
 {
-	zab->lead.successor = successor;
-	zab->lead.retire_at_ms = zab->now_ms + zab_sync_limit_ms(zab);
+	zab->lead->successor = successor;
+	zab->lead->retire_at_ms = zab->now_ms + zab_sync_limit_ms(zab);
 }
 
 bool leader_retire(struct zab *zab)
 {
-	const struct lead *lead = &zab->lead;
+	const struct lead *lead = zab->lead;
 
 	if (lead->successor == zab->config.myid || zab->is_leaving)
 		return false;
 	if (zab->now_ms < lead->retire_at_ms)
 		leader_for_each(zab, learner) if (learner->phase == LEARNER_SYNCED &&
 						  learner->is_voter) return false;
-	zab->appointed = lead->successor;
+	zab->looking.appointed = lead->successor;
 	zab_leave(zab, LOG_LEVEL_INFO,
 		  "this server no longer leads, according to the new configuration");
 	return true;
@@ -132,11 +133,11 @@ static bool commit_some(struct zab *zab)
 	if (acked <= zab->known)
 		return false;
 	/* Of an earlier epoch nothing is committed by counting (the history was by NEWLEADER). */
-	ASSERT(acked > zab->lead.history);
+	ASSERT(acked > zab->lead->history);
 	from = history_after(&zab->history, zab->known);
 	to = end_of_quorum(zab, from, history_after(&zab->history, acked));
 	zab->known = history_at(&zab->history, to - 1)->zxid;
-	zab->lead.awaited_since_ms = zab->now_ms;
+	zab->lead->awaited_since_ms = zab->now_ms;
 	for (size_t i = from; i < to; i++) {
 		const struct history_entry *entry = history_at(&zab->history, i);
 
@@ -150,33 +151,34 @@ static bool commit_some(struct zab *zab)
 
 void leader_commit(struct zab *zab)
 {
-	while (zab->lead.phase == LEAD_ESTABLISHED && zab->lead.successor == zab->config.myid &&
+	while (zab->lead->phase == LEAD_ESTABLISHED && zab->lead->successor == zab->config.myid &&
 	       commit_some(zab))
 		;
 	/* The last counter of an epoch is never used: the next epoch begins first. */
-	if (zab->lead.phase == LEAD_ESTABLISHED &&
-	    zxid_counter(zab->lead.proposed) >= UINT32_MAX - 1 && zab->known == zab->lead.proposed)
-		zab_leave(zab, LOG_LEVEL_INFO, "epoch %u has no zxids left", zab->lead.epoch);
+	if (zab->lead->phase == LEAD_ESTABLISHED &&
+	    zxid_counter(zab->lead->proposed) >= UINT32_MAX - 1 &&
+	    zab->known == zab->lead->proposed)
+		zab_leave(zab, LOG_LEVEL_INFO, "epoch %u has no zxids left", zab->lead->epoch);
 }
 
 /* ---- the epoch begins ---- */
 
 void leader_established(struct zab *zab)
 {
-	zab->lead.deadline_ms = INT64_MAX;
-	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
-	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
-	zab->known = zab->lead.informed = leader_committed(zab);
+	zab->lead->deadline_ms = INT64_MAX;
+	zab->lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+	zab->lead->check_at_ms = zab->now_ms + zab->config.tick_ms;
+	zab->known = zab->lead->informed = leader_committed(zab);
 	zab->may_deliver = true;
-	leader_sync_reset(zab);
+	zab->lead->syncs.confirmed_ms = zab->now_ms;
 	zab_advance(zab);
 	zab_activate_members(zab, zab_newest_members(zab), ZAB_NOBODY);
 	/* The followers learn that from NEWLEADER's configuration, and elect. */
 	if (!members_is_voter(&zab->committed_members, zab->config.myid))
 		begin_to_retire(zab, ZAB_NOBODY);
-	zab_log(zab, LOG_LEVEL_INFO, "leads epoch %u from 0x%llx on", zab->lead.epoch,
+	zab_log(zab, LOG_LEVEL_INFO, "leads epoch %u from 0x%llx on", zab->lead->epoch,
 		(unsigned long long)zab->known);
-	zab_serve(zab, zab->lead.epoch);
+	zab_serve(zab, zab->lead->epoch);
 	heartbeat_send_all(zab);
 	leader_for_each(zab, learner) if (learner->phase == LEARNER_ACKED)
 		leader_feed(zab, learner);
@@ -186,8 +188,8 @@ void leader_established(struct zab *zab)
 
 void leader_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
-	ASSERT(zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED);
-	ASSERT(zxid == zab->lead.proposed + 1);
+	ASSERT(zab->state == ZAB_LEADING && zab->lead->phase == LEAD_ESTABLISHED);
+	ASSERT(zxid == zab->lead->proposed + 1);
 	ASSERT(zxid_counter(zxid) < UINT32_MAX);
 	leader_for_each(zab, learner)
 	{
@@ -200,8 +202,8 @@ void leader_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
 		leader_watch_acks(zab, learner);
 	}
 	if (!leader_awaits_commit(zab))
-		zab->lead.awaited_since_ms = zab->now_ms;
-	zab->lead.proposed = zxid;
+		zab->lead->awaited_since_ms = zab->now_ms;
+	zab->lead->proposed = zxid;
 	zab_append(zab, zxid, txn);
 	leader_check_lag(zab);
 	if (MUTATES(zab, ZAB_MUTATION_LEADER_COUNTS_UNLOGGED))
@@ -284,11 +286,11 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 
 static void ping(struct zab *zab)
 {
-	struct zab_packet packet = zab_plain(ZAB_PING, zab->lead.proposed);
+	struct zab_packet packet = zab_plain(ZAB_PING, zab->lead->proposed);
 
 	leader_for_each(zab, learner) if (learner->phase >= LEARNER_SYNCING)
 		zab_send_packet(zab, learner->link, &packet);
-	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+	zab->lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
 	digests_note_ping(zab);
 	leader_review_snapshots(zab);
 	view_note_ping(zab);
@@ -310,11 +312,11 @@ static void check_quorum(struct zab *zab)
 		else if (MUTATES(zab, ZAB_MUTATION_OBSERVER_COUNTS))
 			zab_voters_add_any(&voters);
 	}
-	zab->lead.check_at_ms = zab->now_ms + zab->config.tick_ms;
+	zab->lead->check_at_ms = zab->now_ms + zab->config.tick_ms;
 	if (leader_is_quorum(zab, &voters))
 		return;
 	/* A leader that has a successor expects its followers to leave. It stops waiting now. */
-	zab->lead.retire_at_ms = zab->now_ms;
+	zab->lead->retire_at_ms = zab->now_ms;
 	if (!leader_retire(zab))
 		zab_leave(zab, LOG_LEVEL_WARN, "no quorum follows any more: stepping down");
 }
@@ -322,13 +324,13 @@ static void check_quorum(struct zab *zab)
 /* A quorum of others can commit what this server can't write: then one of them should lead. */
 static void watch_own_log(struct zab *zab)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
-	if (zab->logged == zab_appended(zab)) {
+	if (zab->durable.logged == zab_appended(zab)) {
 		lead->is_log_busy = false;
-	} else if (!lead->is_log_busy || zab->logged > lead->log_at) {
+	} else if (!lead->is_log_busy || zab->durable.logged > lead->log_at) {
 		lead->is_log_busy = true;
-		lead->log_at = zab->logged;
+		lead->log_at = zab->durable.logged;
 		lead->log_until_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	} else if (zab->now_ms >= lead->log_until_ms && !MUTATES(zab, ZAB_MUTATION_STALLED_LEADS)) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
@@ -352,7 +354,7 @@ static bool is_streaming_to_voter(const struct zab *zab)
  */
 static void keep_waiting_learners(struct zab *zab)
 {
-	const struct zab_packet packet = zab_plain(ZAB_PING, zab->lead.proposed);
+	const struct zab_packet packet = zab_plain(ZAB_PING, zab->lead->proposed);
 
 	leader_for_each(zab, learner)
 	{
@@ -362,12 +364,12 @@ static void keep_waiting_learners(struct zab *zab)
 		learner->deadline_ms =
 			zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
 	}
-	zab->lead.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
+	zab->lead->ping_at_ms = zab->now_ms + zab->config.tick_ms / 2;
 }
 
 void leader_tick(struct zab *zab)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	leader_for_each(zab, learner)
 	{
@@ -390,7 +392,7 @@ void leader_tick(struct zab *zab)
 			keep_waiting_learners(zab);
 		return;
 	}
-	if (!zab->is_master)
+	if (!zab_is_master(zab))
 		watch_own_log(zab);
 	leader_sync_advance(zab); /* a new configuration may need fewer answers */
 	if (zab->now_ms >= lead->ping_at_ms)
@@ -408,7 +410,7 @@ static msec_t earlier(msec_t a, msec_t b)
 
 msec_t leader_next_tick_ms(const struct zab *zab)
 {
-	const struct lead *lead = &zab->lead;
+	const struct lead *lead = zab->lead;
 	msec_t next = lead->deadline_ms;
 
 	if (lead->phase == LEAD_ESTABLISHED)

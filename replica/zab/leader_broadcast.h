@@ -11,7 +11,7 @@
  * A learner between NEWLEADER and UPTODATE gets proposals, but the commits of
  * that while only behind UPTODATE: servers before 3.8.7 drop the connection on an
  * earlier one (ZOOKEEPER-4394), and under load would never be done. A learner that is behind
- * has no part in the broadcast (leader_feed.c).
+ * has no part in the broadcast (leader_feed.h).
  */
 
 /* Go, if another one leads by the new configuration, and who followed has gone. False: not yet. */

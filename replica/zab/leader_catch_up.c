@@ -46,7 +46,7 @@ static void sync_by_snapshot(struct zab *zab, struct learner *learner)
 		leader_send_newleader(zab, learner);
 	learner->phase = LEARNER_SNAPSHOT;
 	learner->has_snapshot = true;
-	learner->informed = zab->tree;
+	learner->informed = zab->durable.tree;
 	leader_fall_behind(zab, learner);
 	learner->deadline_ms = INT64_MAX;
 	zab_emit(zab, ZAB_SEND_SNAPSHOT, NULL)->link = learner->link;
@@ -60,7 +60,7 @@ static bool withholds_tree(const struct zab *zab, const struct learner *learner)
 		return zab->is_serving;
 	if (send == RIGHTS_SENDS_TO_EMPTY)
 		return learner->last_zxid > 0 ||
-		       (zab->is_serving && learner->sid != zab->digests.opponent);
+		       (zab->is_serving && learner->sid != zab->dispute.opponent);
 	return send == RIGHTS_NEVER_SENDS;
 }
 
@@ -176,7 +176,7 @@ void leader_catch_up(struct zab *zab, struct learner *learner)
 	struct rights rights = rights_of(peer ? peer->disk.standing : ZAB_MEMBER, 0);
 
 	learner->asked = history_last(&zab->history);
-	if (zab->is_master && zxid > leader_committed(zab) && zxid_counter(zxid) != 0) {
+	if (zab_is_master(zab) && zxid > leader_committed(zab) && zxid_counter(zxid) != 0) {
 		/* The observer has that from another master, and this follower will have it soon.
 		 */
 		leader_drop(zab, learner, LOG_LEVEL_INFO, "is ahead, at 0x%llx",

@@ -51,8 +51,6 @@ zxid_t zab_log_needed_after(const struct zab *zab, zab_link_t *ret_link)
 {
 	zxid_t needed = ZAB_NEEDS_NO_LOG;
 
-	if (!zab_has_learners(zab))
-		return needed;
 	leader_for_each(zab, learner)
 	{
 		zxid_t in_memory = history_last(&learner->feed.backlog);
@@ -145,11 +143,11 @@ static void ask_for_batch(struct zab *zab, const struct learner *learner)
 
 void leader_send_newleader(struct zab *zab, struct learner *learner)
 {
-	struct zab_packet packet = zab_plain(ZAB_NEWLEADER, zxid_make(zab->lead.epoch, 0));
+	struct zab_packet packet = zab_plain(ZAB_NEWLEADER, zxid_make(zab->lead->epoch, 0));
 	/* A learner takes that for committed at UPTODATE. What is proposed in this epoch it gets as
 	 * a transaction. */
 	const struct members *members =
-		zab->lead.phase == LEAD_ESTABLISHED && !MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY)
+		zab->lead->phase == LEAD_ESTABLISHED && !MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY)
 			? &zab->committed_members
 			: zab_newest_members(zab);
 
@@ -174,7 +172,7 @@ static void send_uptodate(struct zab *zab, struct learner *learner)
 	learner->deadline_ms = zab->now_ms + zab_sync_limit_ms(zab);
 	leader_sync_ask(zab, learner);
 	if (learner->heartbeat.is_wanted)
-		zab->lead.heartbeat_at_ms = zab->now_ms;
+		zab->lead->heartbeat_at_ms = zab->now_ms;
 	zab->digests.is_due = true;
 	view_gain_learner(zab, learner);
 	zab_log(zab, LOG_LEVEL_INFO, "learner %lld: is up to date at 0x%llx",
@@ -194,7 +192,7 @@ static bool is_newleader_due(const struct zab *zab, const struct learner *learne
 {
 	if (MUTATES(zab, ZAB_MUTATION_NEWLEADER_BEFORE_HISTORY))
 		return true;
-	return learner->informed >= learner->asked && zab->lead.phase == LEAD_ESTABLISHED &&
+	return learner->informed >= learner->asked && zab->lead->phase == LEAD_ESTABLISHED &&
 	       (!zab->config.may_reconfigure ||
 		learner->informed >= zab->committed_members.version) &&
 	       !applies_before_newleader(zab, learner);
@@ -273,8 +271,8 @@ void leader_feed_tick(struct zab *zab, struct learner *learner)
 void leader_note_progress(struct zab *zab, struct learner *learner)
 {
 	learner->deadline_ms = zab->now_ms + patience_ms(zab);
-	if (!learner->is_voter || zab->lead.phase != LEAD_SYNC)
+	if (!learner->is_voter || zab->lead->phase != LEAD_SYNC)
 		return;
-	zab->lead.deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
+	zab->lead->deadline_ms = zab->now_ms + zab_init_limit_ms(zab);
 	zab->advanced_ms = zab->now_ms;
 }

@@ -20,7 +20,7 @@
 
 void leader_ask_promise(struct zab *zab, struct learner *learner)
 {
-	leader_send_info(zab, learner, zab->lead.epoch);
+	leader_send_info(zab, learner, zab->lead->epoch);
 	learner->phase = LEARNER_PROMISING;
 }
 
@@ -58,7 +58,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 	learner->process_id = info.process_id;
 	if (!destination_admits(zab, learner, &info))
 		return;
-	if (zab->is_master && packet->type != ZAB_OBSERVERINFO) {
+	if (zab_is_master(zab) && packet->type != ZAB_OBSERVERINFO) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,
 			    "is not an observer, and this server is not the leader");
 		return;
@@ -116,7 +116,7 @@ static void note_accepted_epoch(struct zab *zab, const struct learner *learner)
 static void take_higher_epoch(struct zab *zab, struct learner *learner)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
-	const struct lead *lead = &zab->lead;
+	const struct lead *lead = zab->lead;
 	/* A copy's data is replaced whatever it is, but its epochs never go back. */
 	bool yields = MUTATES(zab, ZAB_MUTATION_YIELD_TO_OLD_DISK) ||
 		      (peer && standing_traits(peer->disk.standing).may_lack_writes);
@@ -138,7 +138,7 @@ static void take_higher_epoch(struct zab *zab, struct learner *learner)
 
 static void follow_up_info(struct zab *zab, struct learner *learner)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	if (learner->phase != LEARNER_INFORMED)
 		return;
@@ -214,7 +214,7 @@ bool leader_has_promise(const struct lead *lead, int64_t sid)
 
 static void add_promise(struct zab *zab, int64_t sid)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 
 	if (!leader_has_promise(lead, sid) && lead->promise_count < MEMBERS_MAX)
 		lead->promises[lead->promise_count++] = sid;
@@ -237,12 +237,12 @@ static bool is_standing_unknown(const struct zab *zab, const struct learner *lea
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, learner->sid);
 
-	return learner->last_zxid <= 0 && zab->lead.history > 0 && peer && !peer->disk.is_known;
+	return learner->last_zxid <= 0 && zab->lead->history > 0 && peer && !peer->disk.is_known;
 }
 
 static void take_ackepoch(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
 {
-	struct lead *lead = &zab->lead;
+	struct lead *lead = zab->lead;
 	bool is_early = lead->phase <= LEAD_PROMISES;
 	bool is_member = members_is_voter(&zab->committed_members, learner->sid);
 	bool is_newer;
@@ -262,8 +262,8 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 		return;
 	}
 	learner->current_epoch = (int32_t)endian_get_u32(packet->data.data);
-	is_newer = learner->current_epoch > (int64_t)zab->current_epoch ||
-		   (learner->current_epoch == (int64_t)zab->current_epoch &&
+	is_newer = learner->current_epoch > (int64_t)zab->durable.current_epoch ||
+		   (learner->current_epoch == (int64_t)zab->durable.current_epoch &&
 		    learner->last_zxid > lead->history);
 	/* A server that has a vote by the last seen configuration alone can't lead in this server's
 	 * place: what it has beyond is on no quorum, and is cut. */
@@ -294,7 +294,7 @@ static void take_ackepoch(struct zab *zab, struct learner *learner, const struct
 
 static bool is_newleaders(const struct zab *zab, zxid_t zxid)
 {
-	return zxid == zxid_make(zab->lead.epoch, 0);
+	return zxid == zxid_make(zab->lead->epoch, 0);
 }
 
 /* From here on the learner's acks count (zab.h, invariant 4). */
@@ -316,7 +316,7 @@ static void take_newleader_ack(struct zab *zab, struct learner *learner,
 	learner->phase = LEARNER_ACKED;
 	candidacy_note_follower(&zab->election, learner->sid);
 	learner->acked = learner->informed < learner->sent ? learner->informed : learner->sent;
-	if (zab->lead.phase == LEAD_ESTABLISHED)
+	if (zab->lead->phase == LEAD_ESTABLISHED)
 		leader_feed(zab, learner);
 }
 

@@ -13,7 +13,7 @@
 /* By the newest configuration; a follower that observers follow has it from its leader. */
 static int64_t successor_of(const struct zab *zab)
 {
-	return zab->is_master ? zab->follow.named : zab->lead.successor;
+	return zab_is_master(zab) ? zab->follow->named : zab->lead->successor;
 }
 
 /* The commit of a reconfig begins with who leads by it; an observer's has the transaction behind.
@@ -51,7 +51,7 @@ void leader_inform_one(struct zab *zab, struct learner *learner, const struct hi
 
 void leader_inform_all(struct zab *zab, const struct history_entry *entry, bool is_covered)
 {
-	zab->lead.informed = entry->zxid;
+	zab->lead->informed = entry->zxid;
 	leader_for_each(zab, learner)
 	{
 		if (learner->phase != LEARNER_SYNCED || learner->feed.is_behind)

@@ -17,7 +17,7 @@ void leader_accept(struct zab *zab, zab_link_t link)
 {
 	struct learner *learner;
 
-	if (zab->lead.learner_count >= ZAB_LINKS_MAX) {
+	if (zab->lead->learner_count >= ZAB_LINKS_MAX) {
 		zab_log(zab, LOG_LEVEL_WARN, "closing a connection: %d others are already open",
 			ZAB_LINKS_MAX);
 		zab_close_link(zab, link, "there are too many learners");
@@ -28,22 +28,22 @@ void leader_accept(struct zab *zab, zab_link_t link)
 	learner->sid = -1;
 	list_init(&learner->feed.answers);
 	learner->deadline_ms = zab->now_ms + zab_init_limit_ms(zab) + zab_sync_limit_ms(zab);
-	list_append(&zab->lead.learners, &learner->link_in_list);
-	zab->lead.learner_count++;
+	list_append(&zab->lead->learners, &learner->link_in_list);
+	zab->lead->learner_count++;
 }
 
 void leader_send_info(struct zab *zab, const struct learner *learner, uint32_t epoch)
 {
 	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(epoch, 0));
-	struct zab_leader_info info = {.identity = zab->lead.identity};
+	struct zab_leader_info info = {.identity = zab->lead->identity};
 	/* Otherwise the learner takes the voter set from this server's lines in NEWLEADER. */
-	bool has_voter_sets =
-		zab->is_master ? zab->voter_sets.count > 0
-			       : !voter_sets_match(&zab->voter_sets, &zab->committed_members);
+	bool has_voter_sets = zab_is_master(zab) ? zab->storing.voter_sets.count > 0
+						 : !voter_sets_match(&zab->storing.voter_sets,
+								     &zab->committed_members);
 	struct buf data;
 
 	if (has_voter_sets)
-		info.voter_sets = zab->voter_sets;
+		info.voter_sets = zab->storing.voter_sets;
 	if (learner->process_id != 0)
 		info.process_id = zab_own_process(zab);
 	buf_init(&data, ZAB_LEADER_INFO_SIZE_MAX);
@@ -73,7 +73,7 @@ void leader_drop(struct zab *zab, struct learner *learner, enum log_level level,
 	learner->phase = LEARNER_GONE;
 }
 
-void leader_free_learner(struct learner *learner)
+static void free_learner(struct learner *learner)
 {
 	list_remove(&learner->link_in_list);
 	history_release(&learner->feed.backlog);
@@ -84,14 +84,26 @@ void leader_free_learner(struct learner *learner)
 
 void leader_sweep(struct zab *zab)
 {
-	list_for_each_safe (&zab->lead.learners, at) {
+	list_for_each_safe (&zab->lead->learners, at) {
 		struct learner *learner = list_item(at, struct learner, link_in_list);
 
 		if (learner->phase != LEARNER_GONE)
 			continue;
-		leader_free_learner(learner);
-		zab->lead.learner_count--;
+		free_learner(learner);
+		zab->lead->learner_count--;
 	}
+}
+
+void leader_free(struct zab *zab)
+{
+	if (!zab->lead)
+		return;
+	list_for_each_safe (&zab->lead->learners, at)
+		free_learner(list_item(at, struct learner, link_in_list));
+	members_release(&zab->lead->former_members);
+	free(zab->lead->syncs.waiting);
+	free(zab->lead);
+	zab->lead = NULL;
 }
 
 void leader_end(struct zab *zab)
@@ -102,6 +114,6 @@ void leader_end(struct zab *zab)
 		view_lose_learner(zab, learner);
 		learner->phase = LEARNER_GONE;
 	}
-	leader_sweep(zab);
+	leader_free(zab);
 	zab_emit(zab, ZAB_UNLISTEN, NULL);
 }

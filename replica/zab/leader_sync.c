@@ -49,7 +49,7 @@ static void add_waiting(struct zab_syncs *syncs, const struct zab_sync *sync)
 
 static void answer_first(struct zab *zab)
 {
-	const struct zab_sync *sync = &zab->syncs.waiting[zab->syncs.first++];
+	const struct zab_sync *sync = &zab->lead->syncs.waiting[zab->lead->syncs.first++];
 	const struct zab_packet packet = zab_plain(ZAB_SYNC, 0);
 
 	for (size_t i = 0; i < sync->count; i++) {
@@ -64,9 +64,9 @@ static void answer_first(struct zab *zab)
 
 void leader_sync_ask(struct zab *zab, const struct learner *learner)
 {
-	const struct zab_packet ping = zab_plain(ZAB_PING, -zab->syncs.asked);
+	const struct zab_packet ping = zab_plain(ZAB_PING, -zab->lead->syncs.asked);
 
-	if (zab->state == ZAB_LEADING && zab->syncs.asked > zab->syncs.confirmed &&
+	if (zab->state == ZAB_LEADING && zab->lead->syncs.asked > zab->lead->syncs.confirmed &&
 	    learner->phase == LEARNER_SYNCED && !learner->is_observer)
 		zab_send_packet(zab, learner->link, &ping);
 }
@@ -87,7 +87,7 @@ static bool is_round_confirmed(const struct zab *zab, int64_t round)
 
 static void confirm_rounds(struct zab *zab)
 {
-	struct zab_syncs *syncs = &zab->syncs;
+	struct zab_syncs *syncs = &zab->lead->syncs;
 
 	while (syncs->confirmed < syncs->asked && is_round_confirmed(zab, syncs->confirmed + 1)) {
 		zab->lease.backed_ms = syncs->asked_ms[++syncs->confirmed % ZAB_ROUNDS_MAX];
@@ -97,7 +97,7 @@ static void confirm_rounds(struct zab *zab)
 
 static void begin_round(struct zab *zab)
 {
-	struct zab_syncs *syncs = &zab->syncs;
+	struct zab_syncs *syncs = &zab->lead->syncs;
 
 	if (syncs->asked - syncs->confirmed == ZAB_ROUNDS_MAX)
 		return;
@@ -108,7 +108,7 @@ static void begin_round(struct zab *zab)
 
 static void advance_rounds(struct zab *zab)
 {
-	struct zab_syncs *syncs = &zab->syncs;
+	struct zab_syncs *syncs = &zab->lead->syncs;
 
 	confirm_rounds(zab);
 	if (syncs->confirmed < syncs->asked_for_sync || !first_waiting(syncs) ||
@@ -120,18 +120,9 @@ static void advance_rounds(struct zab *zab)
 
 /* ---- events ---- */
 
-void leader_sync_reset(struct zab *zab)
-{
-	zab->syncs = (struct zab_syncs){
-		.waiting = zab->syncs.waiting,
-		.capacity = zab->syncs.capacity,
-		.confirmed_ms = zab->now_ms,
-	};
-}
-
 static bool leads(const struct zab *zab)
 {
-	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED;
+	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead->phase == LEAD_ESTABLISHED;
 }
 
 void leader_sync_advance(struct zab *zab)
@@ -141,8 +132,8 @@ void leader_sync_advance(struct zab *zab)
 	if (!leads(zab))
 		return;
 	advance_rounds(zab);
-	while ((sync = first_waiting(&zab->syncs)) && sync->round <= zab->syncs.confirmed &&
-	       sync->after <= zab->known)
+	while ((sync = first_waiting(&zab->lead->syncs)) &&
+	       sync->round <= zab->lead->syncs.confirmed && sync->after <= zab->known)
 		answer_first(zab);
 }
 
@@ -156,18 +147,18 @@ void leader_sync_before_commit(struct zab *zab, zxid_t zxid)
 {
 	const struct zab_sync *sync;
 
-	while ((sync = first_waiting(&zab->syncs)) && sync->after < zxid)
+	while ((sync = first_waiting(&zab->lead->syncs)) && sync->after < zxid)
 		answer_first(zab);
 }
 
 bool leader_sync_is_waiting(const struct zab *zab)
 {
-	return first_waiting(&zab->syncs);
+	return first_waiting(&zab->lead->syncs);
 }
 
 void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid)
 {
-	if (zxid >= -learner->confirmed || zxid < -zab->syncs.asked)
+	if (zxid >= -learner->confirmed || zxid < -zab->lead->syncs.asked)
 		return;
 	learner->confirmed = -zxid;
 	leader_sync_advance(zab);
@@ -175,15 +166,11 @@ void leader_sync_take_ping(struct zab *zab, struct learner *learner, zxid_t zxid
 
 void zab_sync(struct zab *zab, zab_link_t link)
 {
-	const struct zab_sync sync = {
-		.link = link,
-		.after = zab_appended(zab),
-		.round = zab->syncs.asked + 1,
-		.count = 1,
-	};
+	struct zab_sync sync = {.link = link, .after = zab_appended(zab), .count = 1};
 
 	if (!leads(zab))
 		return;
-	add_waiting(&zab->syncs, &sync);
+	sync.round = zab->lead->syncs.asked + 1;
+	add_waiting(&zab->lead->syncs, &sync);
 	leader_sync_advance(zab);
 }

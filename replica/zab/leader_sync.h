@@ -25,8 +25,6 @@
 
 /* Send the learner the PING of the last round, if that is in flight and the learner can vote. */
 void leader_sync_ask(struct zab *zab, const struct learner *learner);
-/* An epoch is established: forget the syncs of an earlier one. */
-void leader_sync_reset(struct zab *zab);
 /* Answer the syncs that wait for nothing any more, and begin a round for those that need one. */
 void leader_sync_advance(struct zab *zab);
 /* Begin a round to renew the lease. */

@@ -1,6 +1,7 @@
 #include "replica/zab/learner.h"
 
 #include <limits.h>
+#include <stdlib.h>
 
 #include "replica/zab/action.h"
 #include "replica/zab/announce.h"
@@ -9,6 +10,7 @@
 #include "replica/zab/destination.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/heartbeat.h"
+#include "replica/zab/leader_links.h"
 #include "replica/zab/learner_broadcast.h"
 #include "replica/zab/lineage.h"
 #include "replica/zab/master.h"
@@ -23,6 +25,7 @@
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
+#include "src/base/mem.h"
 
 enum {
 	/* A connection that was replaced is back within it. */
@@ -38,12 +41,12 @@ enum {
 
 static void set_deadline(struct zab *zab, msec_t limit_ms)
 {
-	zab->follow.deadline_ms = zab->now_ms + limit_ms;
+	zab->follow->deadline_ms = zab->now_ms + limit_ms;
 }
 
 static void enter(struct zab *zab, enum follow_phase phase)
 {
-	zab->follow.phase = phase;
+	zab->follow->phase = phase;
 	set_deadline(zab, zab_init_limit_ms(zab));
 }
 
@@ -61,7 +64,8 @@ static msec_t observer_connect_limit_ms(const struct zab *zab)
  */
 static msec_t follower_connect_limit_ms(const struct zab *zab)
 {
-	const struct election_peer *leader = election_find_peer(&zab->election, zab->follow.leader);
+	const struct election_peer *leader =
+		election_find_peer(&zab->election, zab->follow->leader);
 	msec_t limit_ms = zab_sync_limit_ms(zab);
 
 	if (!leader || !leader->disk.is_claimed || zab->config.connect_limit > 0)
@@ -84,7 +88,9 @@ void learner_begin(struct zab *zab, int64_t leader)
 {
 	struct zab_action *action;
 
-	zab->follow = (struct follow){
+	ASSERT(!zab->lead && !zab->follow);
+	zab->follow = mem_alloc(sizeof(*zab->follow));
+	*zab->follow = (struct follow){
 		.leader = leader,
 		.snapshot = INT64_MIN,
 		.heard_ms = CONTACT_NEVER,
@@ -98,26 +104,35 @@ void learner_begin(struct zab *zab, int64_t leader)
 	action = zab_emit(zab, ZAB_CONNECT, NULL);
 	action->sid = leader;
 	action->is_master = leader != zab->vote.leader;
-	action->deadline_ms = zab->follow.deadline_ms;
+	action->deadline_ms = zab->follow->deadline_ms;
+}
+
+void learner_free(struct zab *zab)
+{
+	if (!zab->follow)
+		return;
+	members_release(&zab->follow->members);
+	ensemble_view_release(&zab->follow->told);
+	free(zab->follow);
+	zab->follow = NULL;
 }
 
 void learner_end(struct zab *zab)
 {
 	view_lose_leader(zab);
-	master_end(zab);
-	if (zab->follow.phase == FOLLOW_CONNECTING)
-		zab_emit(zab, ZAB_DISCONNECT, NULL)->sid = zab->follow.leader;
-	else if (zab->follow.link != ZAB_LINK_NONE)
-		zab_close_link(zab, zab->follow.link, "this server has stopped following");
-	zab->follow = (struct follow){
-		.link = ZAB_LINK_NONE, .lost_at_ms = INT64_MAX, .needed_at_ms = INT64_MAX};
-	members_release(&zab->leader_members);
+	if (zab->lead)
+		leader_end(zab);
+	if (zab->follow->phase == FOLLOW_CONNECTING)
+		zab_emit(zab, ZAB_DISCONNECT, NULL)->sid = zab->follow->leader;
+	else if (zab->follow->link != ZAB_LINK_NONE)
+		zab_close_link(zab, zab->follow->link, "this server has stopped following");
+	learner_free(zab);
 }
 
 /* Where the leader is gone, nobody will answer: the others elect already. */
 void learner_set_reachable(struct zab *zab, int64_t sid, bool is_reachable)
 {
-	struct follow *follow = &zab->follow;
+	struct follow *follow = zab->follow;
 
 	if (follow->phase != FOLLOW_CONNECTING || follow->leader != sid)
 		return;
@@ -138,7 +153,7 @@ static bool is_needed_for_election(const struct zab *zab)
 		const struct election_peer *peer = &zab->election.peers[i];
 		const struct contact *contact = contacts_get(zab, peer->sid);
 
-		if (contact->state == ZAB_LOOKING && contact->voted_ms >= zab->follow.heard_ms &&
+		if (contact->state == ZAB_LOOKING && contact->voted_ms >= zab->follow->heard_ms &&
 		    rights_has_vote(contact->standing) && !peer->is_stranger)
 			zab_voters_add(&voters, peer->sid);
 	}
@@ -156,20 +171,21 @@ static void consider_joining_election(struct zab *zab)
 
 	if (limit_ms < zab->config.tick_ms)
 		limit_ms = zab->config.tick_ms;
-	if (zab->follow.needed_at_ms != INT64_MAX || !is_needed_for_election(zab))
+	if (zab->follow->needed_at_ms != INT64_MAX || !is_needed_for_election(zab))
 		return;
-	at_ms = zab->follow.heard_ms + limit_ms;
-	zab->follow.needed_at_ms = at_ms > zab->now_ms ? at_ms : zab->now_ms;
+	at_ms = zab->follow->heard_ms + limit_ms;
+	zab->follow->needed_at_ms = at_ms > zab->now_ms ? at_ms : zab->now_ms;
 }
 
 /* The leader's packets may be waiting unread while this server is stalled, or its log is behind. */
 static void join_election(struct zab *zab)
 {
-	struct follow *follow = &zab->follow;
+	struct follow *follow = zab->follow;
 
 	if (!is_needed_for_election(zab))
 		follow->needed_at_ms = INT64_MAX;
-	else if (zab->now_ms - follow->needed_at_ms > LATE_MS || zab->logged < zab_appended(zab))
+	else if (zab->now_ms - follow->needed_at_ms > LATE_MS ||
+		 zab->durable.logged < zab_appended(zab))
 		follow->needed_at_ms = zab->now_ms + LATE_MS;
 	else
 		zab_leave(zab, LOG_LEVEL_WARN,
@@ -185,7 +201,7 @@ static void join_election(struct zab *zab)
  */
 static void leave_elected(struct zab *zab, const struct election_peer *elected)
 {
-	zab->is_awaited = elected->is_ahead;
+	zab->looking.is_awaited = elected->is_ahead;
 	zab_leave(zab, LOG_LEVEL_INFO, "server %lld does not lead", (long long)elected->sid);
 }
 
@@ -194,10 +210,10 @@ void learner_heard(struct zab *zab, int64_t sid)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
 
-	if (zab->follow.phase == FOLLOW_CONNECTING && zab->follow.leader == sid && peer &&
+	if (zab->follow->phase == FOLLOW_CONNECTING && zab->follow->leader == sid && peer &&
 	    peer->has_left)
 		leave_elected(zab, peer);
-	else if (zab->follow.phase == FOLLOW_BROADCAST &&
+	else if (zab->follow->phase == FOLLOW_BROADCAST &&
 		 !MUTATES(zab, ZAB_MUTATION_IGNORE_ELECTION))
 		consider_joining_election(zab);
 }
@@ -208,10 +224,10 @@ void learner_heard(struct zab *zab, int64_t sid)
  */
 static bool is_left_behind(struct zab *zab, bool is_behind)
 {
-	if (!is_behind || zab->follow.leader == zab->vote.leader)
+	if (!is_behind || zab->follow->leader == zab->vote.leader)
 		return false;
 	zab_leave(zab, LOG_LEVEL_INFO, "server %lld is behind this observer",
-		  (long long)zab->follow.leader);
+		  (long long)zab->follow->leader);
 	return true;
 }
 
@@ -226,22 +242,22 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.version = bytes_of_text(zab->config.version),
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
 		.process_id = zab_own_process(zab),
-		.destination = zab->destination.wanted,
+		.destination = zab->follow->destination.wanted,
 		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
-			  zxid_make(zab->accepted_epoch, 0));
+			  zxid_make(zab->durable.accepted_epoch, 0));
 	struct buf buf;
 
 	enter(zab, FOLLOW_INFO);
-	zab->follow.lost_at_ms = INT64_MAX;
+	zab->follow->lost_at_ms = INT64_MAX;
 	if (link == ZAB_LINK_NONE) {
 		zab_leave(zab, LOG_LEVEL_WARN, "no connection to the leader, server %lld",
-			  (long long)zab->follow.leader);
+			  (long long)zab->follow->leader);
 		return;
 	}
-	zab->follow.link = link;
+	zab->follow->link = link;
 	buf_init(&buf, 64 + ENSEMBLE_VERSION_SIZE);
 	zab_learner_info_write(&buf, &info);
 	packet.data = buf_bytes(&buf);
@@ -252,9 +268,9 @@ void learner_connected(struct zab *zab, zab_link_t link)
 /* Return whether the leader was elected with a history that is as new as this server's. */
 static bool is_leader_newer(const struct zab *zab)
 {
-	if (zab->vote.peer_epoch != zab->current_epoch)
-		return zab->vote.peer_epoch > zab->current_epoch;
-	return zab->vote.zxid >= zab->logged;
+	if (zab->vote.peer_epoch != zab->durable.current_epoch)
+		return zab->vote.peer_epoch > zab->durable.current_epoch;
+	return zab->vote.zxid >= zab->durable.logged;
 }
 
 static bool does_promise_count(const struct zab *zab)
@@ -275,7 +291,7 @@ static zxid_t reported_zxid(const struct zab *zab)
 {
 	if (zab_rights(zab).needs_snapshot)
 		return 0;
-	return zab_traits(zab).is_blank && !does_promise_count(zab) ? -1 : zab->logged;
+	return zab_traits(zab).is_blank && !does_promise_count(zab) ? -1 : zab->durable.logged;
 }
 
 /* A currentEpoch of -1 promises nothing: who has data without a vote is synced, but not counted. */
@@ -287,7 +303,7 @@ static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
 
 	endian_put_u32(data, is_promise ? current_epoch : UINT32_MAX);
 	packet.data = bytes_of(data, sizeof(data));
-	zab_send_packet(zab, zab->follow.link, &packet);
+	zab_send_packet(zab, zab->follow->link, &packet);
 	enter(zab, FOLLOW_PROMISED);
 }
 
@@ -297,12 +313,12 @@ static void send_ackepoch(struct zab *zab, uint32_t current_epoch)
  */
 static void stay_out(struct zab *zab, const char *why)
 {
-	zab->is_kept_out = true;
-	zab_leave(zab, zab->has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
+	zab->looking.is_kept_out = true;
+	zab_leave(zab, zab->strangers.has_said_kept_out ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
 		  "server %lld leads an ensemble in epoch %u %s: this server stays out, and none "
 		  "of its data is replaced. " ZAB_STRANGER_ADVICE,
-		  (long long)zab->follow.leader, zab->follow.epoch, why);
-	zab->has_said_kept_out = true;
+		  (long long)zab->follow->leader, zab->follow->epoch, why);
+	zab->strangers.has_said_kept_out = true;
 }
 
 /* A leader that knows no identity continues a member's history, so the member keeps its own. */
@@ -311,11 +327,12 @@ static void note_leaderinfo(struct zab *zab, const struct zab_leader_info *info)
 	const struct identity_holder own = zab_own_holder(zab);
 	struct identity told = info->identity;
 
-	zab->follow.identity = told.id == 0 && identity_is_binding(&own) ? zab->identity : told;
-	zab->follow.joint = info->voter_sets;
-	if (zab->follow.leader != zab->vote.leader && zab->follow.joint.count == 0)
-		zab->follow.joint = zab->voter_sets;
-	zab->follow.leaders = zab->follow.joint;
+	zab->follow->identity =
+		told.id == 0 && identity_is_binding(&own) ? zab->durable.identity : told;
+	zab->follow->joint = info->voter_sets;
+	if (zab->follow->leader != zab->vote.leader && zab->follow->joint.count == 0)
+		zab->follow->joint = zab->storing.voter_sets;
+	zab->follow->leaders = zab->follow->joint;
 }
 
 static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
@@ -330,28 +347,28 @@ static void take_leaderinfo(struct zab *zab, const struct zab_packet *packet)
 	}
 	if (!destination_is_reached(zab, &info))
 		return;
-	zab->follow.epoch = epoch;
+	zab->follow->epoch = epoch;
 	note_leaderinfo(zab, &info);
-	if (is_left_behind(zab, epoch < zab->current_epoch))
+	if (is_left_behind(zab, epoch < zab->durable.current_epoch))
 		return;
-	if (epoch < zab->current_epoch) {
+	if (epoch < zab->durable.current_epoch) {
 		stay_out(zab, "that never had this server's data, which is from a later epoch");
 	} else if (epoch > INT32_MAX ||
-		   (epoch < zab->accepted_epoch && zab->state != ZAB_OBSERVING)) {
+		   (epoch < zab->durable.accepted_epoch && zab->state != ZAB_OBSERVING)) {
 		zab_leave(zab, LOG_LEVEL_WARN,
 			  "the leader's epoch is %u, but %u was already accepted", epoch,
-			  zab->accepted_epoch);
-	} else if (epoch <= zab->accepted_epoch) {
+			  zab->durable.accepted_epoch);
+	} else if (epoch <= zab->durable.accepted_epoch) {
 		/*
 		 * Accepted before: not to be counted twice. Or an observer's, which no quorum has
 		 * counted: if it held, it could not come back before the next election.
 		 */
 		send_ackepoch(zab, UINT32_MAX);
 	} else {
-		zab_set_epochs(zab, epoch, zab->current_epoch, zab->standing);
+		zab_set_epochs(zab, epoch, zab->durable.current_epoch, zab->durable.standing);
 		enter(zab, FOLLOW_ACCEPTING);
 		if (MUTATES(zab, ZAB_MUTATION_SKIP_ACCEPTED_EPOCH))
-			send_ackepoch(zab, zab->current_epoch);
+			send_ackepoch(zab, zab->durable.current_epoch);
 	}
 }
 
@@ -361,12 +378,12 @@ static void begin_history(struct zab *zab, zxid_t zxid)
 {
 	if (zxid > zab->known)
 		zab->known = zxid;
-	if (MUTATES(zab, ZAB_MUTATION_APPLY_BEFORE_UPTODATE) && !zab->is_staging) {
+	if (MUTATES(zab, ZAB_MUTATION_APPLY_BEFORE_UPTODATE) && !zab->storing.is_staging) {
 		zab->may_deliver = true;
 		zab_advance(zab);
 	}
-	if (MUTATES(zab, ZAB_MUTATION_EPOCH_BEFORE_HISTORY) && !zab->is_staging)
-		zab_set_epochs(zab, zab->follow.epoch, zab->follow.epoch, ZAB_MEMBER);
+	if (MUTATES(zab, ZAB_MUTATION_EPOCH_BEFORE_HISTORY) && !zab->storing.is_staging)
+		zab_set_epochs(zab, zab->follow->epoch, zab->follow->epoch, ZAB_MEMBER);
 	enter(zab, FOLLOW_HISTORY);
 }
 
@@ -382,8 +399,8 @@ static void need_snapshot(struct zab *zab, const char *why)
 
 static void take_diff(struct zab *zab, zxid_t zxid)
 {
-	bool has_other_id = zab_traits(zab).is_confirmed && zab->identity.id != 0 &&
-			    zab->identity.id != zab->follow.identity.id;
+	bool has_other_id = zab_traits(zab).is_confirmed && zab->durable.identity.id != 0 &&
+			    zab->durable.identity.id != zab->follow->identity.id;
 
 	if (zab_rights(zab).needs_snapshot && zab_appended(zab) > 0) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
@@ -394,8 +411,9 @@ static void take_diff(struct zab *zab, zxid_t zxid)
 	 * after a crash nobody could tell where it was. Likewise, the leader's transactions must
 	 * not be found under the ID of a founding that failed. */
 	if (zab_traits(zab).is_alone || has_other_id) {
-		zab->next_identity = zab->follow.identity;
-		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, ZAB_MEMBER);
+		zab->storing.identity = zab->follow->identity;
+		zab_set_epochs(zab, zab->durable.accepted_epoch, zab->durable.current_epoch,
+			       ZAB_MEMBER);
 	}
 	begin_history(zab, zxid);
 }
@@ -410,13 +428,13 @@ static void take_trunc(struct zab *zab, zxid_t zxid)
 	if (zab_rights(zab).needs_snapshot) {
 		zab_leave(zab, LOG_LEVEL_ERROR,
 			  "the leader sent TRUNC to a server that has asked for a SNAP");
-	} else if (zxid < zab->base && zab->delivered == zab->base) {
+	} else if (zxid < zab->durable.base && zab->delivered == zab->durable.base) {
 		need_snapshot(zab, "a received snapshot contained uncommitted transactions");
 	} else if (zxid < zab->delivered) {
 		zab_fatal(zab,
 			  "The leader, server %lld, wants the log cut at 0x%llx, but 0x%llx was "
 			  "committed and served: a quorum has lost what it had acknowledged",
-			  (long long)zab->follow.leader, (unsigned long long)zxid,
+			  (long long)zab->follow->leader, (unsigned long long)zxid,
 			  (unsigned long long)zab->delivered);
 	} else if (!history_has(&zab->history, zxid)) {
 		need_snapshot(zab, "TRUNC to a transaction that the log does not hold");
@@ -435,9 +453,9 @@ static void take_snap(struct zab *zab, zxid_t zxid)
 	struct zab_action *action;
 
 	/* A negative zxid has an epoch above all others. */
-	if (zxid_epoch(zxid) > zab->follow.epoch) {
+	if (zxid_epoch(zxid) > zab->follow->epoch) {
 		zab_leave(zab, LOG_LEVEL_WARN, "SNAP at 0x%llx from the leader of epoch %u",
-			  (unsigned long long)zxid, zab->follow.epoch);
+			  (unsigned long long)zxid, zab->follow->epoch);
 		return;
 	}
 	if (zab_rights(zab).overwrite == RIGHTS_OVERWRITTEN_AFTER_SAVING) {
@@ -445,26 +463,26 @@ static void take_snap(struct zab *zab, zxid_t zxid)
 		return;
 	}
 	action = zab_emit(zab, ZAB_RECEIVE_SNAPSHOT, NULL);
-	action->link = zab->follow.link;
+	action->link = zab->follow->link;
 	action->zxid = zxid;
 	zab_log(zab, LOG_LEVEL_INFO, "server %lld sends its tree at 0x%llx, by SNAP",
-		(long long)zab->follow.leader, (unsigned long long)zxid);
-	zab->is_staging = true;
-	zab->follow.snapshot = zxid;
-	history_init(&zab->staged, zxid);
+		(long long)zab->follow->leader, (unsigned long long)zxid);
+	zab->storing.is_staging = true;
+	zab->follow->snapshot = zxid;
+	history_init(&zab->storing.staged, zxid);
 	enter(zab, FOLLOW_SNAPSHOT);
-	zab->follow.deadline_ms = INT64_MAX;
+	zab->follow->deadline_ms = INT64_MAX;
 }
 
 void learner_snapshot_received(struct zab *zab, bool is_good)
 {
-	if (zab->follow.phase != FOLLOW_SNAPSHOT)
+	if (zab->follow->phase != FOLLOW_SNAPSHOT)
 		return;
 	if (!is_good) {
 		zab_leave(zab, LOG_LEVEL_WARN, "the leader's snapshot could not be read");
 		return;
 	}
-	begin_history(zab, zab->staged.base);
+	begin_history(zab, zab->storing.staged.base);
 }
 
 /*
@@ -474,7 +492,8 @@ void learner_snapshot_received(struct zab *zab, bool is_good)
  */
 static bool is_replacing_alone(const struct zab *zab, const struct zab_packet *packet)
 {
-	const struct election_peer *leader = election_find_peer(&zab->election, zab->follow.leader);
+	const struct election_peer *leader =
+		election_find_peer(&zab->election, zab->follow->leader);
 
 	if (MUTATES(zab, ZAB_MUTATION_REPLACE_ALONE) || packet->type == ZAB_PING ||
 	    zab_rights(zab).overwrite != RIGHTS_NEVER_OVERWRITTEN)
@@ -515,9 +534,9 @@ static void take_sync(struct zab *zab, const struct zab_packet *packet)
 
 static void send_newleader_ack(struct zab *zab)
 {
-	struct zab_packet packet = zab_plain(ZAB_ACK, zxid_make(zab->follow.epoch, 0));
+	struct zab_packet packet = zab_plain(ZAB_ACK, zxid_make(zab->follow->epoch, 0));
 
-	zab_send_packet(zab, zab->follow.link, &packet);
+	zab_send_packet(zab, zab->follow->link, &packet);
 }
 
 /*
@@ -531,20 +550,20 @@ static void take_config(struct zab *zab, struct bytes text)
 	if (bytes_size(text) <= 1 || members_parse(text, &members) < 0)
 		return;
 	/* An observer master's lines may be others than the leader's. */
-	if (zab->follow.leader == zab->vote.leader) {
-		(void)voter_sets_add(&zab->follow.joint, &members); /* checked by the leader */
-		zab->follow.leaders = voter_sets_of(&members);
+	if (zab->follow->leader == zab->vote.leader) {
+		(void)voter_sets_add(&zab->follow->joint, &members); /* checked by the leader */
+		zab->follow->leaders = voter_sets_of(&members);
 	}
 	if (zab->config.may_reconfigure) {
 		zab_see_members(zab, members.version > zab->committed_members.version
 					     ? &members
 					     : &zab->committed_members);
 		zab_see_history(zab);
-		members_release(&zab->leader_members);
-		zab->leader_members = members;
+		members_release(&zab->follow->members);
+		zab->follow->members = members;
 		/* The leader may need its vote to finish what was proposed. */
 		if (zab_learner_role(zab) != zab->state) {
-			zab->appointed = zab->vote.leader;
+			zab->looking.appointed = zab->vote.leader;
 			zab_leave(zab, LOG_LEVEL_INFO,
 				  "this server has a different role in the leader's configuration");
 		}
@@ -563,12 +582,13 @@ static void take_config(struct zab *zab, struct bytes text)
 static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 {
 	/* An observer's may be higher. */
-	uint32_t accepted_epoch =
-		zab->accepted_epoch > zab->follow.epoch ? zab->accepted_epoch : zab->follow.epoch;
+	uint32_t accepted_epoch = zab->durable.accepted_epoch > zab->follow->epoch
+					  ? zab->durable.accepted_epoch
+					  : zab->follow->epoch;
 
-	if (packet->zxid != zxid_make(zab->follow.epoch, 0)) {
+	if (packet->zxid != zxid_make(zab->follow->epoch, 0)) {
 		zab_leave(zab, LOG_LEVEL_WARN, "NEWLEADER of epoch %u, where LEADERINFO said %u",
-			  zxid_epoch(packet->zxid), zab->follow.epoch);
+			  zxid_epoch(packet->zxid), zab->follow->epoch);
 		return;
 	}
 	if (suspect_may_install(zab))
@@ -576,15 +596,15 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 	if (zab->is_leaving)
 		return;
 	/* What has come with its COMMIT is never acknowledged. */
-	zab->follow.acked = zab->known;
+	zab->follow->acked = zab->known;
 	zab->moves_since = 0;
-	zab_take_over_marks(zab, zab->follow.leader);
-	zab_set_voter_sets(zab, &zab->follow.joint);
+	zab_take_over_marks(zab, zab->follow->leader);
+	zab_set_voter_sets(zab, &zab->follow->joint);
 	/* One durable step behind all that was appended, or a crash would leave a vote that is too
 	 * high. */
-	zab_set_epochs(zab, accepted_epoch, zab->follow.epoch, ZAB_MEMBER);
+	zab_set_epochs(zab, accepted_epoch, zab->follow->epoch, ZAB_MEMBER);
 	enter(zab, FOLLOW_STORING);
-	if (MUTATES(zab, ZAB_MUTATION_ACK_NEWLEADER_EARLY) && !zab->is_staging) {
+	if (MUTATES(zab, ZAB_MUTATION_ACK_NEWLEADER_EARLY) && !zab->storing.is_staging) {
 		send_newleader_ack(zab);
 		enter(zab, FOLLOW_ACKED);
 	}
@@ -592,10 +612,10 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 
 void learner_epochs_durable(struct zab *zab)
 {
-	if (zab->follow.phase == FOLLOW_ACCEPTING) {
-		send_ackepoch(zab, zab->current_epoch);
-	} else if (zab->follow.phase == FOLLOW_STORING && zab->pending_count == 0) {
-		ASSERT(zab->current_epoch == zab->follow.epoch);
+	if (zab->follow->phase == FOLLOW_ACCEPTING) {
+		send_ackepoch(zab, zab->durable.current_epoch);
+	} else if (zab->follow->phase == FOLLOW_STORING && zab->storing.pending_count == 0) {
+		ASSERT(zab->durable.current_epoch == zab->follow->epoch);
 		send_newleader_ack(zab);
 		enter(zab, FOLLOW_ACKED);
 	}
@@ -604,28 +624,28 @@ void learner_epochs_durable(struct zab *zab)
 /* An Apache leader tells what it has proposed, too. That comes as a transaction by itself. */
 static bool has_committed_config(const struct zab *zab)
 {
-	zxid_t version = zab->leader_members.version;
+	zxid_t version = zab->follow->members.version;
 
-	return zab->leader_members.count > 0 &&
+	return zab->follow->members.count > 0 &&
 	       (zxid_counter(version) == 0 || version <= zab->known ||
 		MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY));
 }
 
 static void take_uptodate(struct zab *zab)
 {
-	zab->follow.phase = FOLLOW_BROADCAST;
+	zab->follow->phase = FOLLOW_BROADCAST;
 	set_deadline(zab, zab_sync_limit_ms(zab));
-	zab_set_voter_sets(zab, &zab->follow.leaders);
+	zab_set_voter_sets(zab, &zab->follow->leaders);
 	zab->may_deliver = true;
 	zab_advance(zab);
 	if (has_committed_config(zab))
-		zab_activate_members(zab, &zab->leader_members, ZAB_NOBODY);
+		zab_activate_members(zab, &zab->follow->members, ZAB_NOBODY);
 	if (zab->is_leaving)
 		return;
 	zab_log(zab, LOG_LEVEL_INFO, "follows server %lld in epoch %u, up to date at 0x%llx",
-		(long long)zab->follow.leader, zab->follow.epoch,
+		(long long)zab->follow->leader, zab->follow->epoch,
 		(unsigned long long)zab->delivered);
-	zab_serve(zab, zab->follow.epoch);
+	zab_serve(zab, zab->follow->epoch);
 	zab_advance(zab); /* The wait for the log begins now. */
 	send_newleader_ack(zab);
 	learner_ack(zab);
@@ -635,7 +655,7 @@ static void take_uptodate(struct zab *zab)
 
 static void take_history(struct zab *zab, const struct zab_packet *packet)
 {
-	enum follow_phase phase = zab->follow.phase;
+	enum follow_phase phase = zab->follow->phase;
 
 	if (learner_transaction(zab, packet))
 		return;
@@ -652,13 +672,13 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 
 void learner_packet(struct zab *zab, const struct zab_packet *packet)
 {
-	zab->follow.heard_ms = zab->now_ms;
-	zab->follow.needed_at_ms = INT64_MAX;
+	zab->follow->heard_ms = zab->now_ms;
+	zab->follow->needed_at_ms = INT64_MAX;
 	heartbeat_note_heard(zab);
-	if (zab->follow.deadline_ms != INT64_MAX)
-		set_deadline(zab, zab->follow.phase == FOLLOW_BROADCAST ? zab_sync_limit_ms(zab)
-									: zab_init_limit_ms(zab));
-	switch (zab->follow.phase) {
+	if (zab->follow->deadline_ms != INT64_MAX)
+		set_deadline(zab, zab->follow->phase == FOLLOW_BROADCAST ? zab_sync_limit_ms(zab)
+									 : zab_init_limit_ms(zab));
+	switch (zab->follow->phase) {
 	case FOLLOW_INFO:
 		take_leaderinfo(zab, packet);
 		break;
@@ -683,7 +703,7 @@ void learner_packet(struct zab *zab, const struct zab_packet *packet)
 
 msec_t learner_next_tick_ms(const struct zab *zab)
 {
-	const struct follow *follow = &zab->follow;
+	const struct follow *follow = zab->follow;
 
 	return msec_min(msec_min(follow->lost_at_ms, follow->deadline_ms),
 			msec_min(follow->needed_at_ms, follow->silent_at_ms));
@@ -691,15 +711,15 @@ msec_t learner_next_tick_ms(const struct zab *zab)
 
 void learner_tick(struct zab *zab)
 {
-	if (zab->now_ms >= zab->follow.lost_at_ms)
+	if (zab->now_ms >= zab->follow->lost_at_ms)
 		zab_leave(zab, LOG_LEVEL_WARN, "the leader, server %lld, is unreachable",
-			  (long long)zab->follow.leader);
-	else if (zab->now_ms >= zab->follow.deadline_ms)
+			  (long long)zab->follow->leader);
+	else if (zab->now_ms >= zab->follow->deadline_ms)
 		zab_leave(zab, LOG_LEVEL_WARN,
 			  "the leader, server %lld, has been silent for too long",
-			  (long long)zab->follow.leader);
-	else if (zab->now_ms >= zab->follow.needed_at_ms)
+			  (long long)zab->follow->leader);
+	else if (zab->now_ms >= zab->follow->needed_at_ms)
 		join_election(zab);
-	else if (zab->now_ms >= zab->follow.silent_at_ms)
+	else if (zab->now_ms >= zab->follow->silent_at_ms)
 		heartbeat_check_silence(zab);
 }

@@ -14,7 +14,7 @@
  *	HISTORY     transactions are appended as they come; NEWLEADER
  *	STORING     all of them, then currentEpoch, are durable -> ACK
  *	ACKED       UPTODATE: all of this is committed, and delivered
- *	BROADCAST   learner_broadcast.c
+ *	BROADCAST   learner_broadcast.h
  *
  * Nothing of a sync is delivered before UPTODATE, as a leader that never comes to
  * that has committed nothing. The exception is a commit of the new epoch after
@@ -22,6 +22,8 @@
  */
 
 void learner_begin(struct zab *zab, int64_t leader);
+/* Free zab->follow, if there is one, without any action. */
+void learner_free(struct zab *zab);
 void learner_end(struct zab *zab);
 /* Whether the driver can reach sid's election port. */
 void learner_set_reachable(struct zab *zab, int64_t sid, bool is_reachable);

@@ -19,8 +19,8 @@ static void send_ack(struct zab *zab, zxid_t zxid)
 {
 	struct zab_packet packet = zab_plain(ZAB_ACK, zxid);
 
-	zab_send_packet(zab, zab->follow.link, &packet);
-	zab->follow.acked = zxid;
+	zab_send_packet(zab, zab->follow->link, &packet);
+	zab->follow->acked = zxid;
 }
 
 /*
@@ -30,21 +30,21 @@ static void send_ack(struct zab *zab, zxid_t zxid)
  */
 void learner_ack(struct zab *zab)
 {
-	zxid_t limit = zab->logged;
+	zxid_t limit = zab->durable.logged;
 	bool is_early = MUTATES(zab, ZAB_MUTATION_ACK_OVERTAKES) &&
-			zab->follow.phase >= FOLLOW_HISTORY && !zab->is_staging;
+			zab->follow->phase >= FOLLOW_HISTORY && !zab->storing.is_staging;
 	size_t from, to;
 
-	if ((zab->follow.phase != FOLLOW_BROADCAST && !is_early) || zab->state == ZAB_OBSERVING)
+	if ((zab->follow->phase != FOLLOW_BROADCAST && !is_early) || zab->state == ZAB_OBSERVING)
 		return;
 	if (MUTATES(zab, ZAB_MUTATION_ACK_EARLY))
 		limit = zab_appended(zab);
 	/* A learner that has caught up no longer has all of that in memory. */
-	if (zab->follow.acked < zab->history.base && zxid_counter(zab->history.base) != 0)
+	if (zab->follow->acked < zab->history.base && zxid_counter(zab->history.base) != 0)
 		send_ack(zab, zab->history.base);
-	from = history_after(&zab->history, zab->follow.acked);
+	from = history_after(&zab->history, zab->follow->acked);
 	to = history_after(&zab->history, limit);
-	if (zab->follow.has_extensions && from < to)
+	if (zab->follow->has_extensions && from < to)
 		from = to - 1;
 	for (size_t i = from; i < to; i++)
 		send_ack(zab, history_at(&zab->history, i)->zxid);
@@ -65,26 +65,26 @@ static bool take_txn(struct zab *zab, zxid_t zxid, struct bytes txn)
 	 * An Apache leader forwards from its decision on, but names the zxid at which its tree
 	 * is when the stream begins: what came between is in both (LearnerHandler.run).
 	 */
-	if (zxid <= zab->follow.snapshot)
+	if (zxid <= zab->follow->snapshot)
 		return false;
 	if (zxid == last) {
 		/* A 3.9 leader does so for a request that it can't decode. */
 		zab_log(zab, LOG_LEVEL_WARN,
 			"the leader proposed 0x%llx twice: it may commit nothing any more",
 			(unsigned long long)zxid);
-		if (zab->follow.phase == FOLLOW_BROADCAST && zab->state == ZAB_FOLLOWING &&
-		    zab->follow.acked == zxid)
+		if (zab->follow->phase == FOLLOW_BROADCAST && zab->state == ZAB_FOLLOWING &&
+		    zab->follow->acked == zxid)
 			send_ack(zab, zxid);
 		return false;
 	}
-	if (zxid_epoch(zxid) > zab->follow.epoch) {
+	if (zxid_epoch(zxid) > zab->follow->epoch) {
 		zab_leave(zab, LOG_LEVEL_ERROR, "transaction 0x%llx from the leader of epoch %u",
-			  (unsigned long long)zxid, zab->follow.epoch);
+			  (unsigned long long)zxid, zab->follow->epoch);
 		return false;
 	}
 	if (!history_follows(last, zxid)) {
 		/* If what we have can't be continued, only a SNAP will do. */
-		if (zab->follow.phase == FOLLOW_HISTORY)
+		if (zab->follow->phase == FOLLOW_HISTORY)
 			zab->has_broken_log = true;
 		zab_leave(zab, LOG_LEVEL_ERROR, "transaction 0x%llx does not follow 0x%llx",
 			  (unsigned long long)zxid, (unsigned long long)last);
@@ -93,7 +93,7 @@ static bool take_txn(struct zab *zab, zxid_t zxid, struct bytes txn)
 	blob = blob_new_spooled(&zab->txns, txn);
 	zab_append(zab, zxid, blob);
 	blob_unref(blob);
-	if (zab->is_master)
+	if (zab_is_master(zab))
 		leader_check_lag(zab);
 	if (MUTATES(zab, ZAB_MUTATION_ACK_EARLY))
 		learner_ack(zab);
@@ -116,7 +116,7 @@ static void take_commit(struct zab *zab, zxid_t zxid)
 	zab->known = zxid;
 	/* Only the leader of an established epoch commits in it, so its history is committed too.
 	 */
-	if (zab->follow.phase == FOLLOW_ACKED && zxid_epoch(zxid) == zab->follow.epoch &&
+	if (zab->follow->phase == FOLLOW_ACKED && zxid_epoch(zxid) == zab->follow->epoch &&
 	    zab->config.version)
 		zab->may_deliver = true;
 	master_inform(zab, known_before);
@@ -130,13 +130,13 @@ static bool take_successor(struct zab *zab, const struct zab_packet *packet)
 		zab_leave(zab, LOG_LEVEL_WARN, "%s is malformed", zab_packet_name(packet->type));
 		return false;
 	}
-	zab->follow.named = (int64_t)endian_get_u64(packet->data.data);
-	zab->follow.named_at = packet->zxid;
-	if (!zab->follow.has_warned && !zab->config.may_reconfigure)
+	zab->follow->named = (int64_t)endian_get_u64(packet->data.data);
+	zab->follow->named_at = packet->zxid;
+	if (!zab->follow->has_warned && !zab->config.may_reconfigure)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"%s: the ensemble is being reconfigured, but not this server",
 			zab_packet_name(packet->type));
-	zab->follow.has_warned = true;
+	zab->follow->has_warned = true;
 	return true;
 }
 
@@ -179,8 +179,8 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 		return;
 	switch (packet->type) {
 	case ZAB_PING:
-		zab->follow.pinged = packet->zxid;
-		zab_emit(zab, ZAB_PINGED, NULL)->link = zab->follow.link;
+		zab->follow->pinged = packet->zxid;
+		zab_emit(zab, ZAB_PINGED, NULL)->link = zab->follow->link;
 		digests_note_ping(zab);
 		view_note_ping(zab);
 		break;
@@ -201,8 +201,8 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 	case ZAB_SYNC:
 	case ZAB_REVALIDATE:
 		action = zab_emit(zab, ZAB_RECEIVED, NULL);
-		action->link = zab->follow.link;
-		action->sid = zab->follow.leader;
+		action->link = zab->follow->link;
+		action->sid = zab->follow->leader;
 		action->packet = *packet;
 		break;
 	default:
@@ -212,11 +212,14 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 
 void zab_pong(struct zab *zab, struct bytes table)
 {
-	struct zab_packet packet = zab_plain(ZAB_PING, zab->follow.pinged);
+	const struct follow *follow = zab->follow;
+	struct zab_packet packet;
 
 	ASSERT(!bytes_is_null(table)); /* an Apache leader drops the connection */
+	if (zab->is_dead || !follow ||
+	    (follow->phase != FOLLOW_BROADCAST && !follow->owes_heartbeat))
+		return;
+	packet = zab_plain(ZAB_PING, follow->pinged);
 	packet.data = table;
-	if (!zab->is_dead && zab->state != ZAB_LEADING && zab->state != ZAB_LOOKING &&
-	    (zab->follow.phase == FOLLOW_BROADCAST || zab->follow.owes_heartbeat))
-		zab_send_packet(zab, zab->follow.link, &packet);
+	zab_send_packet(zab, follow->link, &packet);
 }

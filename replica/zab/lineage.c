@@ -14,7 +14,7 @@ bool zab_has_source_of(const struct zab *zab, const struct election_disk *disk)
 
 bool zab_find_mark(const struct zab *zab, zxid_t zxid, struct mark *ret_mark)
 {
-	const struct mark *mark = marks_find(&zab->marks, zxid);
+	const struct mark *mark = marks_find(&zab->storing.marks, zxid);
 	size_t after = history_after(&zab->history, zxid);
 	const struct history_entry *entry = after > 0 ? history_at(&zab->history, after - 1) : NULL;
 
@@ -46,12 +46,12 @@ static bool is_lasting(const struct zab *zab, const struct election_disk *leader
 {
 	return mark->zxid != leader->logged || zxid_counter(mark->zxid) == 1 ||
 	       standing_traits(leader->standing).is_alone ||
-	       (zab->is_staging && mark->zxid == zab->staged.base);
+	       (zab->storing.is_staging && mark->zxid == zab->storing.staged.base);
 }
 
 bool zab_has_our_end(const struct zab *zab, const struct election_disk *disk)
 {
-	const struct mark *end = marks_find(&disk->marks, zab->logged);
+	const struct mark *end = marks_find(&disk->marks, zab->durable.logged);
 	struct identity_holder own = zab_own_holder(zab);
 	struct identity_holder peer = election_holder_of(disk);
 
@@ -66,10 +66,11 @@ bool zab_has_our_end(const struct zab *zab, const struct election_disk *disk)
  */
 void zab_mark_end(struct zab *zab)
 {
-	struct mark end = {.zxid = zab->tree, .hash = zab->digest};
+	struct mark end = {.zxid = zab->durable.tree, .hash = zab->durable.first_digest};
 
-	if (zab_find_mark(zab, zab->logged, &end) || (zab->logged == zab->tree && zab->digest != 0))
-		marks_add(&zab->marks, &end);
+	if (zab_find_mark(zab, zab->durable.logged, &end) ||
+	    (zab->durable.logged == zab->durable.tree && zab->durable.first_digest != 0))
+		marks_add(&zab->storing.marks, &end);
 }
 
 void zab_take_over_marks(struct zab *zab, int64_t leader)
@@ -80,21 +81,21 @@ void zab_take_over_marks(struct zab *zab, int64_t leader)
 	struct marks marks = {0};
 
 	/* What a SNAP replaces was a member's, and so of this history; or it was not. */
-	if (!zab->is_staging || (was_member && !is_claimed))
-		marks = zab->marks;
+	if (!zab->storing.is_staging || (was_member && !is_claimed))
+		marks = zab->storing.marks;
 	for (size_t i = 0; is_claimed && i < peer->disk.marks.count; i++) {
 		const struct mark *mark = &peer->disk.marks.marks[i];
 
 		if (is_lasting(zab, &peer->disk, mark) && mark->zxid <= zab_appended(zab))
 			marks_add(&marks, mark);
 	}
-	for (size_t i = 0; zab->is_staging && i < zab->staged.count; i++) {
-		const struct history_entry *entry = history_at(&zab->staged, i);
+	for (size_t i = 0; zab->storing.is_staging && i < zab->storing.staged.count; i++) {
+		const struct history_entry *entry = history_at(&zab->storing.staged, i);
 		struct mark mark = mark_of(entry->zxid, entry->txn);
 
 		if (zxid_counter(entry->zxid) == 1)
 			marks_add(&marks, &mark);
 	}
-	zab->marks = marks;
-	zab->next_identity = zab->follow.identity;
+	zab->storing.marks = marks;
+	zab->storing.identity = zab->follow->identity;
 }

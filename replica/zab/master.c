@@ -4,21 +4,22 @@
 #include "replica/zab/election_votes.h"
 #include "replica/zab/heartbeat.h"
 #include "replica/zab/leader_inform.h"
-#include "replica/zab/leader_links.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 
 void master_begin(struct zab *zab)
 {
 	struct zab_action *action;
 
-	ASSERT(zab->state == ZAB_FOLLOWING && !zab->is_master);
-	zab->lead = (struct lead){
+	ASSERT(zab->state == ZAB_FOLLOWING && !zab->lead);
+	zab->lead = mem_alloc(sizeof(*zab->lead));
+	*zab->lead = (struct lead){
 		.phase = LEAD_ESTABLISHED,
-		.epoch = zab->follow.epoch,
+		.epoch = zab->follow->epoch,
 		.proposed = zab->known,
 		.informed = zab->known,
-		.identity = zab->identity,
+		.identity = zab->durable.identity,
 		.deadline_ms = INT64_MAX,
 		.lonely_until_ms = INT64_MAX,
 		.ping_at_ms = zab->now_ms + zab->config.tick_ms / 2,
@@ -26,35 +27,28 @@ void master_begin(struct zab *zab)
 		.successor = zab->config.myid,
 		.retire_at_ms = INT64_MAX,
 	};
-	list_init(&zab->lead.learners);
-	zab->is_master = true;
+	list_init(&zab->lead->learners);
 	heartbeat_send_all(zab);
 	action = zab_emit(zab, ZAB_LISTEN, NULL);
 	action->is_master = true;
 }
 
-void master_end(struct zab *zab)
-{
-	if (!zab->is_master)
-		return;
-	leader_end(zab);
-	zab->is_master = false;
-}
-
 void master_inform(struct zab *zab, zxid_t known_before)
 {
-	if (!zab->is_master)
+	if (!zab_is_master(zab))
 		return;
 	leader_inform(zab, known_before);
-	zab->lead.proposed = zab->known;
+	zab->lead->proposed = zab->known;
 }
 
 bool zab_has_foreign_master(const struct zab *zab)
 {
-	const struct election_peer *master = election_find_peer(&zab->election, zab->follow.leader);
+	const struct election_peer *master;
 
-	return zab->state == ZAB_OBSERVING && zab->follow.leader != zab->vote.leader &&
-	       !(master && master->disk.is_claimed);
+	if (zab->state != ZAB_OBSERVING || zab->follow->leader == zab->vote.leader)
+		return false;
+	master = election_find_peer(&zab->election, zab->follow->leader);
+	return !master || !master->disk.is_claimed;
 }
 
 static size_t count_others(const struct members *members, int64_t leader)
@@ -71,7 +65,7 @@ int64_t master_choose(const struct zab *zab)
 	const struct members *members = &zab->committed_members;
 	int64_t leader = zab->vote.leader;
 	size_t count = count_others(members, leader);
-	size_t turn = zab->failures % (count + 1);
+	size_t turn = zab->looking.failures % (count + 1);
 	size_t skip;
 
 	if (turn == count)

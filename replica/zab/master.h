@@ -9,8 +9,8 @@
  * to its state, and informs them of what is committed. It proposes nothing, and waits for no acks.
  */
 
+/* leader_end ends this role too. */
 void master_begin(struct zab *zab);
-void master_end(struct zab *zab); /* if it has begun */
 void master_inform(struct zab *zab, zxid_t known_before);
 /* Whom an observer connects to. */
 int64_t master_choose(const struct zab *zab);

@@ -30,8 +30,8 @@ void zab_set_mutation(struct zab *zab, enum zab_mutation mutation)
 	zab->election.mutation = mutation;
 	if (mutation == ZAB_MUTATION_MINORITY_ELECTION)
 		weaken_election(zab);
-	if (mutation == ZAB_MUTATION_DAMAGED_IS_MEMBER && zab->standing == ZAB_DAMAGED)
-		zab->standing = ZAB_MEMBER;
+	if (mutation == ZAB_MUTATION_DAMAGED_IS_MEMBER && zab->durable.standing == ZAB_DAMAGED)
+		zab->durable.standing = ZAB_MEMBER;
 	if (mutation == ZAB_MUTATION_TORN_VOTES_AT_ONCE)
 		zab->has_torn_log = false;
 }

@@ -51,12 +51,12 @@ msec_t leader_first_lonely_limit_ms(const struct zab *zab)
 /* An attempt that ends quickly ends for another reason: a voter left, or knew more. */
 bool leader_was_cut_off(const struct zab *zab)
 {
-	msec_t lasted_ms = zab->now_ms - zab->lead.began_ms;
+	msec_t lasted_ms = zab->now_ms - zab->lead->began_ms;
 
-	if (zab->lead.phase == LEAD_ESTABLISHED)
-		return zab->lead.silence_ms == zab->now_ms;
+	if (zab->lead->phase == LEAD_ESTABLISHED)
+		return zab->lead->silence_ms == zab->now_ms;
 	return lasted_ms >= CANDIDACY_PATIENCE_MS_MIN / 2 ||
-	       lasted_ms >= zab_init_limit_ms(zab) / 2 || zab->now_ms >= zab->lead.lonely_until_ms;
+	       lasted_ms >= zab_init_limit_ms(zab) / 2 || zab->now_ms >= zab->lead->lonely_until_ms;
 }
 
 /* The others have given this leader up by now, if it has lost its quorum: it checks at once. */
@@ -65,6 +65,6 @@ void leader_note_silence(struct zab *zab, const struct learner *learner)
 	bool is_overdue = zab->now_ms >= learner->deadline_ms ||
 			  (learner->watched != 0 && zab->now_ms >= learner->watched_until_ms);
 
-	if (learner->is_voter && is_overdue && !zab->is_master)
-		zab->lead.silence_ms = zab->lead.check_at_ms = zab->now_ms;
+	if (learner->is_voter && is_overdue && !zab_is_master(zab))
+		zab->lead->silence_ms = zab->lead->check_at_ms = zab->now_ms;
 }

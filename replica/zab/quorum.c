@@ -92,9 +92,9 @@ bool zab_is_quorum(const struct zab *zab, const struct zab_voters *voters)
 #endif
 	if (!members_is_quorum(&zab->committed_members, has_voter, voters))
 		return false;
-	if (zab->state == ZAB_LEADING && zab->lead.phase != LEAD_ESTABLISHED &&
+	if (zab->state == ZAB_LEADING && zab->lead->phase != LEAD_ESTABLISHED &&
 	    !MUTATES(zab, ZAB_MUTATION_NEW_LINES_SUFFICE) &&
-	    voter_sets_find_unmet(&zab->voter_sets, has_voter, voters))
+	    voter_sets_find_unmet(&zab->storing.voter_sets, has_voter, voters))
 		return false;
 	return !is_last_seen_newer(zab) || MUTATES(zab, ZAB_MUTATION_OLD_QUORUM_SUFFICES) ||
 	       members_is_quorum(&zab->last_seen_members, has_voter, voters);
@@ -109,7 +109,7 @@ bool leader_is_quorum(const struct zab *zab, const struct zab_voters *voters)
 {
 	return zab_is_quorum(zab, voters) &&
 	       (!leader_needs_former(zab) ||
-		zab_voters_are_quorum_of(voters, &zab->former_members));
+		zab_voters_are_quorum_of(voters, &zab->lead->former_members));
 }
 
 int64_t zab_tolerated_failures(const struct zab *zab, const struct zab_voters *voters)
@@ -151,9 +151,9 @@ void zab_set_voter_sets(struct zab *zab, const struct voter_sets *voter_sets)
 
 	if (zab->config.may_reconfigure && zab->committed_members.version > 0)
 		next = voter_sets_of(&zab->committed_members);
-	if (!voter_sets_equal(&next, &zab->voter_sets))
-		zab->has_new_mark = true;
-	zab->voter_sets = next;
+	if (!voter_sets_equal(&next, &zab->storing.voter_sets))
+		zab->storing.has_new_mark = true;
+	zab->storing.voter_sets = next;
 }
 
 bool zab_may_reach_quorum(const struct zab *zab)

@@ -87,12 +87,12 @@ static void follow_by(struct zab *zab, int64_t successor)
 	int64_t leader = zab->vote.leader; /* not its master, if it is an observer */
 
 	if (successor != ZAB_NOBODY && successor != leader) {
-		zab->appointed = successor;
+		zab->looking.appointed = successor;
 		zab_leave(zab, LOG_LEVEL_INFO,
 			  "server %lld leads, according to the new configuration",
 			  (long long)successor);
 	} else if (zab_learner_role(zab) != zab->state) {
-		zab->appointed = leader;
+		zab->looking.appointed = leader;
 		zab_leave(zab, LOG_LEVEL_INFO,
 			  "this server has a different role in the new configuration");
 	} else if (!members_is_voter(&zab->committed_members, leader)) {
@@ -112,9 +112,9 @@ void zab_activate_members(struct zab *zab, const struct members *members, int64_
 	    (members->version == zab->committed_members.version && !is_other))
 		return;
 	if (zab->state == ZAB_LEADING) {
-		members_release(&zab->former_members);
-		members_copy(&zab->former_members, &zab->committed_members);
-		zab->lead.former_until = zab->lead.proposed;
+		members_release(&zab->lead->former_members);
+		members_copy(&zab->lead->former_members, &zab->committed_members);
+		zab->lead->former_until = zab->lead->proposed;
 	}
 	members_release(&zab->committed_members);
 	members_copy(&zab->committed_members, members);
@@ -122,21 +122,21 @@ void zab_activate_members(struct zab *zab, const struct members *members, int64_
 		members_release(&zab->last_seen_members);
 		members_copy(&zab->last_seen_members, members);
 	}
-	zab_set_voter_sets(zab, &zab->voter_sets);
+	zab_set_voter_sets(zab, &zab->storing.voter_sets);
 	follow_up(zab);
 	if (!is_other)
 		return;
-	zab->destination.is_reconfigured = true;
+	zab->misdirection.is_reconfigured = true;
 	zab_log(zab, LOG_LEVEL_INFO, "the ensemble's configuration is version %llx: %zu voters",
 		(unsigned long long)members->version, members_voter_count(members));
-	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)
+	if (zab->follow)
 		follow_by(zab, successor);
 }
 
 void zab_activate_reconfig(struct zab *zab, const struct history_entry *entry)
 {
-	const struct follow *follow = &zab->follow;
-	bool is_named = zab->state != ZAB_LEADING && follow->named_at == entry->zxid;
+	const struct follow *follow = zab->follow;
+	bool is_named = follow && follow->named_at == entry->zxid;
 	struct members members;
 
 	if (!zab_is_reconfig(zab, entry->txn) || !zab_read_reconfig(entry->txn, &members))
@@ -161,14 +161,15 @@ void zab_adopt_members(struct zab *zab, int64_t sid, struct bytes bytes)
 	if (members.version > zab->committed_members.version &&
 	    members.version >= zab->config.members_floor) {
 		zab_activate_members(zab, &members, ZAB_NOBODY);
-		zab->is_electing = false; /* it begins anew, with these voters */
+		zab->looking.is_electing = false; /* it begins anew, with these voters */
 	}
 	members_release(&members);
 }
 
 zxid_t zab_told_version(const struct zab *zab)
 {
-	const struct election_peer *leader = election_find_peer(&zab->election, zab->follow.leader);
+	const struct election_peer *leader =
+		election_find_peer(&zab->election, zab->follow->leader);
 	zxid_t version = zab->committed_members.version;
 
 	return leader && leader->has_same_members && leader->config_version < version
@@ -197,7 +198,7 @@ void zab_begin_members(struct zab *zab)
 	if (!zab->config.may_reconfigure || zab_newest_members(zab)->version != 0)
 		return;
 	buf_init(&text, (size_t)2 * MEMBERS_TEXT_SIZE_MAX);
-	members_write(&zab->committed_members, zxid_make(zab->lead.epoch, 0), &text);
+	members_write(&zab->committed_members, zxid_make(zab->lead->epoch, 0), &text);
 	error = members_parse(buf_bytes(&text), &members);
 	buf_release(&text);
 	if (error < 0)

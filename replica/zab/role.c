@@ -6,7 +6,6 @@
 #include "replica/zab/contacts.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/handover.h"
-#include "replica/zab/lead.h"
 #include "replica/zab/leader.h"
 #include "replica/zab/leader_handshake.h"
 #include "replica/zab/leader_links.h"
@@ -44,34 +43,34 @@ static void hold(struct zab *zab, int64_t sid, struct bytes bytes)
 
 	if (!members_find(&zab->committed_members, sid))
 		return;
-	while (i < zab->held_count && zab->held[i].sid != sid)
+	while (i < zab->looking.held_count && zab->looking.held[i].sid != sid)
 		i++;
-	if (!zab->held)
-		zab->held = mem_alloc(MEMBERS_MAX * sizeof(*zab->held));
-	if (i < zab->held_count)
-		blob_unref(zab->held[i].bytes);
+	if (!zab->looking.held)
+		zab->looking.held = mem_alloc(MEMBERS_MAX * sizeof(*zab->looking.held));
+	if (i < zab->looking.held_count)
+		blob_unref(zab->looking.held[i].bytes);
 	else
-		zab->held_count++;
-	zab->held[i] = (struct zab_held){.sid = sid, .bytes = blob_new(bytes)};
+		zab->looking.held_count++;
+	zab->looking.held[i] = (struct zab_held){.sid = sid, .bytes = blob_new(bytes)};
 }
 
 void zab_forget_held_of(struct zab *zab, int64_t sid)
 {
-	for (size_t i = 0; i < zab->held_count; i++) {
-		if (zab->held[i].sid != sid)
+	for (size_t i = 0; i < zab->looking.held_count; i++) {
+		if (zab->looking.held[i].sid != sid)
 			continue;
-		blob_unref(zab->held[i].bytes);
-		zab->held_count--;
-		for (; i < zab->held_count; i++)
-			zab->held[i] = zab->held[i + 1];
+		blob_unref(zab->looking.held[i].bytes);
+		zab->looking.held_count--;
+		for (; i < zab->looking.held_count; i++)
+			zab->looking.held[i] = zab->looking.held[i + 1];
 	}
 }
 
 void zab_forget_held(struct zab *zab)
 {
-	for (size_t i = 0; i < zab->held_count; i++)
-		blob_unref(zab->held[i].bytes);
-	zab->held_count = 0;
+	for (size_t i = 0; i < zab->looking.held_count; i++)
+		blob_unref(zab->looking.held[i].bytes);
+	zab->looking.held_count = 0;
 }
 
 /* Where reconfiguration is off the own configuration stays; but the operator should know. */
@@ -79,9 +78,9 @@ static void warn_of_newer_config(struct zab *zab)
 {
 	const struct election *election = &zab->election;
 
-	if (zab->config.may_reconfigure || election->newer_version <= zab->warned_version)
+	if (zab->config.may_reconfigure || election->newer_version <= zab->looking.warned_version)
 		return;
-	zab->warned_version = election->newer_version;
+	zab->looking.warned_version = election->newer_version;
 	zab_log(zab, LOG_LEVEL_WARN,
 		"server %lld has a newer configuration than ours, version %llx",
 		(long long)election->newer_version_sid,
@@ -91,7 +90,7 @@ static void warn_of_newer_config(struct zab *zab)
 void zab_hear(struct zab *zab, int64_t sid, struct bytes bytes)
 {
 	contacts_note_notification(zab, sid, bytes);
-	if (zab->state == ZAB_LOOKING && !zab->is_electing) {
+	if (zab->state == ZAB_LOOKING && !zab->looking.is_electing) {
 		hold(zab, sid, bytes);
 		return;
 	}
@@ -107,9 +106,9 @@ static bool hear_oldest_held(struct zab *zab)
 {
 	struct zab_held oldest;
 
-	if (zab->held_count == 0)
+	if (zab->looking.held_count == 0)
 		return false;
-	oldest = zab->held[0];
+	oldest = zab->looking.held[0];
 	blob_ref(oldest.bytes);
 	zab_forget_held_of(zab, oldest.sid);
 	zab_hear(zab, oldest.sid, blob_bytes(oldest.bytes));
@@ -133,18 +132,19 @@ static void repeat_vote(struct zab *zab)
 
 msec_t zab_votes_due_ms(const struct zab *zab)
 {
-	msec_t first_ms = zab->looking_since_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+	msec_t first_ms = zab->looking.since_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
 
-	if (!zab->config.version || !zab->is_electing || !election_is_searching(&zab->election))
+	if (!zab->config.version || !zab->looking.is_electing ||
+	    !election_is_searching(&zab->election))
 		return INT64_MAX;
-	return first_ms > zab->contacts.heartbeat_at_ms ? first_ms : zab->contacts.heartbeat_at_ms;
+	return first_ms > zab->looking.repeat_at_ms ? first_ms : zab->looking.repeat_at_ms;
 }
 
 void zab_tick_votes(struct zab *zab)
 {
 	if (zab->now_ms < zab_votes_due_ms(zab))
 		return;
-	zab->contacts.heartbeat_at_ms = zab->now_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
+	zab->looking.repeat_at_ms = zab->now_ms + view_patience_ms(zab) / HEARTBEATS_MISSED;
 	repeat_vote(zab);
 }
 
@@ -156,14 +156,14 @@ void zab_tick_votes(struct zab *zab)
  */
 static msec_t next_look_ms(struct zab *zab)
 {
-	uint32_t step = zab->failures > RETRY_STEPS ? RETRY_STEPS : zab->failures;
+	uint32_t step = zab->looking.failures > RETRY_STEPS ? RETRY_STEPS : zab->looking.failures;
 	bool is_observer = !zab_is_voter(zab, zab->config.myid);
 	msec_t now_ms = zab->now_ms + (is_observer ? zab->config.observer_pause_ms : 0);
 
-	zab->failures = zab->is_serving ? 0 : zab->failures + 1;
-	if (zab->is_kept_out)
+	zab->looking.failures = zab->is_serving ? 0 : zab->looking.failures + 1;
+	if (zab->looking.is_kept_out)
 		return now_ms + ZAB_KEPT_OUT_PAUSE_MS;
-	if (zab->failures <= 1 || zab->is_awaited)
+	if (zab->looking.failures <= 1 || zab->looking.is_awaited)
 		return now_ms;
 	return now_ms + ((msec_t)RETRY_MS << step);
 }
@@ -171,9 +171,9 @@ static msec_t next_look_ms(struct zab *zab)
 static void leave_role(struct zab *zab)
 {
 	zab->is_leaving = false;
-	zab->look_at_ms = next_look_ms(zab);
-	zab->is_kept_out = false;
-	zab->is_awaited = false;
+	zab->looking.begin_at_ms = next_look_ms(zab);
+	zab->looking.is_kept_out = false;
+	zab->looking.is_awaited = false;
 	if (zab->state == ZAB_LEADING && leader_was_cut_off(zab))
 		candidacy_fail(&zab->election, zab->now_ms);
 	if (zab->state == ZAB_LEADING)
@@ -184,8 +184,8 @@ static void leave_role(struct zab *zab)
 	zab->known = zab->committed;
 	zab->may_deliver = false;
 	zab->state = ZAB_LOOKING;
-	zab->is_electing = false;
-	zab->looking_since_ms = zab->now_ms;
+	zab->looking.is_electing = false;
+	zab->looking.since_ms = zab->now_ms;
 	zab_take_role(zab, ZAB_LOOKING, 0, false);
 }
 
@@ -193,8 +193,8 @@ static struct zab_vote own_vote(const struct zab *zab)
 {
 	struct zab_vote vote = {
 		.leader = zab->config.myid,
-		.zxid = zab->logged,
-		.peer_epoch = zab->current_epoch,
+		.zxid = zab->durable.logged,
+		.peer_epoch = zab->durable.current_epoch,
 	};
 
 	/* A voter of the last seen configuration alone supports others, as those that have
@@ -212,9 +212,9 @@ static struct zab_vote own_vote(const struct zab *zab)
 static struct zab_vote vote_for_appointed(const struct zab *zab)
 {
 	return (struct zab_vote){
-		.leader = zab->appointed,
-		.zxid = zab->logged,
-		.peer_epoch = zab->current_epoch,
+		.leader = zab->looking.appointed,
+		.zxid = zab->durable.logged,
+		.peer_epoch = zab->durable.current_epoch,
 	};
 }
 
@@ -223,21 +223,23 @@ static bool begin_election(struct zab *zab)
 {
 	const struct election_disk disk = {
 		.is_known = true,
-		.standing = zab->standing,
-		.accepted_epoch = zab->accepted_epoch,
-		.current_epoch = zab->current_epoch,
-		.logged = zab->logged,
-		.voter_sets = zab->voter_sets,
+		.standing = zab->durable.standing,
+		.accepted_epoch = zab->durable.accepted_epoch,
+		.current_epoch = zab->durable.current_epoch,
+		.logged = zab->durable.logged,
+		.voter_sets = zab->storing.voter_sets,
 	};
 	enum rights_stand stand;
 
-	if (MUTATES(zab, ZAB_MUTATION_NO_DRAIN) && zab->pending_count == 0)
-		history_truncate(&zab->history, zab->logged); /* the rest comes later, unseen */
-	if (!zab_is_drained(zab) || zab->now_ms < zab->look_at_ms || !suspect_may_elect(zab))
+	if (MUTATES(zab, ZAB_MUTATION_NO_DRAIN) && zab->storing.pending_count == 0)
+		history_truncate(&zab->history,
+				 zab->durable.logged); /* the rest comes later, unseen */
+	if (!zab_is_drained(zab) || zab->now_ms < zab->looking.begin_at_ms ||
+	    !suspect_may_elect(zab))
 		return false;
-	if (zab_traits(zab).is_blank && zab_appended(zab) > zab->base) {
+	if (zab_traits(zab).is_blank && zab_appended(zab) > zab->durable.base) {
 		/* Part of a history whose rest never came: it counts for nothing. */
-		zab_truncate(zab, zab->base);
+		zab_truncate(zab, zab->durable.base);
 		return true;
 	}
 	election_set_disk(&zab->election, &disk);
@@ -246,24 +248,24 @@ static bool begin_election(struct zab *zab)
 	if (stand != RIGHTS_STANDS_FIRST)
 		candidacy_defer(&zab->election, zab->now_ms,
 				stand == RIGHTS_STANDS_LAST ? LAST_TURNS : 1);
-	if (zab->appointed != ZAB_NOBODY) {
+	if (zab->looking.appointed != ZAB_NOBODY) {
 		election_appoint(&zab->election, vote_for_appointed(zab), zab->now_ms);
 	} else {
-		zab->destination.is_reconfigured = false;
+		zab->misdirection.is_reconfigured = false;
 		election_start(&zab->election, own_vote(zab), zab->now_ms);
 	}
-	zab->appointed = ZAB_NOBODY;
-	zab->is_electing = true;
+	zab->looking.appointed = ZAB_NOBODY;
+	zab->looking.is_electing = true;
 	return true;
 }
 
 static void explain_withdrawal(struct zab *zab)
 {
-	if (!zab->election.candidacy.is_withdrawn || zab->has_said_withdrawn ||
+	if (!zab->election.candidacy.is_withdrawn || zab->looking.has_said_withdrawn ||
 	    zab_rights(zab).stand != RIGHTS_STANDS_FIRST ||
 	    zab->election.candidacy.abstain_until_ms != 0)
 		return;
-	zab->has_said_withdrawn = true;
+	zab->looking.has_said_withdrawn = true;
 	zab_log(zab, LOG_LEVEL_INFO,
 		"too few voters have elected or followed this server: it lets another one lead, "
 		"and tries again when it hears a quorum that has no leader");
@@ -281,36 +283,36 @@ static bool look(struct zab *zab)
 {
 	bool is_retry;
 
-	if (!zab->is_electing)
+	if (!zab->looking.is_electing)
 		return begin_election(zab);
 	explain_withdrawal(zab);
 	if (!election_decided(&zab->election, &zab->vote))
 		return hear_oldest_held(zab);
-	zab->is_electing = false;
-	zab->election_ms = zab->now_ms - zab->looking_since_ms;
+	zab->looking.is_electing = false;
+	zab->looking.election_ms = zab->now_ms - zab->looking.since_ms;
 	zab->advanced_ms = zab->now_ms;
 	if (zab->vote.leader == zab->config.myid)
 		zab->state = ZAB_LEADING;
 	else
 		zab->state = zab_learner_role(zab);
 	election_settle(&zab->election, zab->state, zab->vote);
-	if (zab->is_handed_over)
+	if (zab->looking.is_handed_over)
 		repeat_vote(zab); /* no election has carried the current claims */
 	zab_take_role(zab, zab->state, 0, false);
-	is_retry =
-		zab->destination.miss_count > 0 && zab->destination.missed_sid == zab->vote.leader;
+	is_retry = zab->misdirection.miss_count > 0 &&
+		   zab->misdirection.missed_sid == zab->vote.leader;
 	zab_log(zab, is_retry ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO,
 		"%s after %lld ms: server %lld leads", zab_state_name(zab->state),
-		(long long)zab->election_ms, (long long)zab->vote.leader);
+		(long long)zab->looking.election_ms, (long long)zab->vote.leader);
 	if (zab->state == ZAB_LEADING)
 		leader_begin(zab);
 	else if (zab->state == ZAB_OBSERVING && zab->config.has_observer_masters)
 		learner_begin(zab, master_choose(zab));
 	else
 		learner_begin(zab, zab->vote.leader);
-	if (zab->is_handed_over)
+	if (zab->looking.is_handed_over)
 		check_target(zab);
-	zab->is_handed_over = false;
+	zab->looking.is_handed_over = false;
 	return true;
 }
 
@@ -319,7 +321,7 @@ void zab_settle(struct zab *zab)
 	bool again = true;
 
 	while (again && !zab->is_dead) {
-		if (zab_has_learners(zab))
+		if (zab->lead)
 			leader_sweep(zab);
 		if (zab->is_leaving)
 			leave_role(zab);
@@ -327,7 +329,7 @@ void zab_settle(struct zab *zab)
 			again = look(zab);
 		else
 			again = hear_oldest_held(zab) ||
-				(zab_has_learners(zab) && leader_take_held_info(zab)) ||
+				(zab->lead && leader_take_held_info(zab)) ||
 				(zab->state == ZAB_LEADING && leader_advance(zab));
 	}
 	if (zab->is_dead)

@@ -24,7 +24,7 @@ static int64_t leader_of(const struct zab *zab)
 {
 	if (zab->state == ZAB_LEADING)
 		return zab->config.myid;
-	return zab->state == ZAB_LOOKING ? -1 : zab->follow.leader;
+	return zab->state == ZAB_LOOKING ? -1 : zab->follow->leader;
 }
 
 void zab_get_status(const struct zab *zab, struct zab_status *ret_status)
@@ -33,16 +33,15 @@ void zab_get_status(const struct zab *zab, struct zab_status *ret_status)
 		.state = zab->state,
 		.is_serving = zab->is_serving,
 		.leader = leader_of(zab),
-		.accepted_epoch = zab->accepted_epoch,
-		.current_epoch = zab->current_epoch,
-		.logged = zab->logged,
+		.accepted_epoch = zab->durable.accepted_epoch,
+		.current_epoch = zab->durable.current_epoch,
+		.logged = zab->durable.logged,
 		.committed = zab->committed,
 		.delivered = zab->delivered,
-		.election_ms = zab->election_ms,
+		.election_ms = zab->looking.election_ms,
 	};
-	if (zab_has_learners(zab))
-		count_learners(zab, ret_status);
-	if (zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED)
+	count_learners(zab, ret_status);
+	if (zab->state == ZAB_LEADING && zab->lead->phase == LEAD_ESTABLISHED)
 		ret_status->outstanding_count =
 			zab->history.count - history_after(&zab->history, zab->known);
 }
@@ -65,7 +64,7 @@ void zab_get_view(const struct zab *zab, struct ensemble_view *ret_view)
 	view_take(zab, ret_view);
 	for (size_t i = 0; i < ensemble_row_count(ret_view); i++)
 		add_address(zab, &ret_view->members[i]);
-	ret_view->ensemble_id = zab->is_serving ? zab->identity.id : 0;
+	ret_view->ensemble_id = zab->is_serving ? zab->durable.identity.id : 0;
 	health_describe(zab, ret_view);
 }
 
@@ -73,8 +72,6 @@ bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_stat
 {
 	size_t i = 0;
 
-	if (!zab_has_learners(zab))
-		return false;
 	leader_for_each(zab, learner)
 	{
 		if (i++ < *at)
@@ -94,17 +91,17 @@ bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_stat
 
 int64_t zab_link_sid(const struct zab *zab, zab_link_t link)
 {
-	const struct learner *learner = zab_has_learners(zab) ? leader_find(zab, link) : NULL;
+	const struct learner *learner = leader_find(zab, link);
 
 	return learner ? learner->sid : -1;
 }
 
 static void check_leader(const struct zab *zab)
 {
-	const struct lead *lead = &zab->lead;
+	const struct lead *lead = zab->lead;
 
-	ASSERT(lead->phase < LEAD_SYNC || zab->accepted_epoch == lead->epoch);
-	ASSERT(lead->phase < LEAD_ESTABLISHED || zab->current_epoch == lead->epoch);
+	ASSERT(lead->phase < LEAD_SYNC || zab->durable.accepted_epoch == lead->epoch);
+	ASSERT(lead->phase < LEAD_ESTABLISHED || zab->durable.current_epoch == lead->epoch);
 	ASSERT(lead->phase < LEAD_ESTABLISHED || zab->known >= lead->history);
 	ASSERT(lead->phase == LEAD_ESTABLISHED || zab_appended(zab) == lead->history);
 	ASSERT(lead->phase != LEAD_ESTABLISHED || lead->proposed == zxid_make(lead->epoch, 0) ||
@@ -121,24 +118,26 @@ static void check_leader(const struct zab *zab)
 
 void zab_check(const struct zab *zab)
 {
-	ASSERT(zab->accepted_epoch >= zab->current_epoch);
+	ASSERT(zab->durable.accepted_epoch >= zab->durable.current_epoch);
 	history_check(&zab->history);
-	history_check(&zab->staged);
-	ASSERT(zab->base <= zab->tree);
-	ASSERT(zab->tree <= zab->delivered);
+	history_check(&zab->storing.staged);
+	ASSERT(zab->durable.base <= zab->durable.tree);
+	ASSERT(zab->durable.tree <= zab->delivered);
 	ASSERT(zab->history.base <= zab->delivered);
 	election_check(&zab->election);
-	ASSERT(!zab->is_master || zab->state == ZAB_FOLLOWING);
+	ASSERT((zab->follow != NULL) ==
+	       (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING));
+	ASSERT((zab->lead != NULL) == (zab->state == ZAB_LEADING) || zab->state == ZAB_FOLLOWING);
 	/* What a deliberate fault breaks is the simulator's to find. */
 	if (IS_MUTATED(zab))
 		return;
 	ASSERT(zab->delivered <= zab->committed);
 	ASSERT(zab->committed <= history_last(&zab->history));
-	ASSERT(zab->logged <= history_last(&zab->history));
+	ASSERT(zab->durable.logged <= history_last(&zab->history));
 	ASSERT(zab->committed <= zab->known);
 	ASSERT(!zab->is_serving || zab_rights(zab).serve == RIGHTS_SERVES);
 	if (zab->state == ZAB_LEADING)
 		check_leader(zab);
-	else if (zab->state != ZAB_LOOKING && zab->follow.phase >= FOLLOW_ACKED)
-		ASSERT(zab->current_epoch == zab->follow.epoch);
+	else if (zab->state != ZAB_LOOKING && zab->follow->phase >= FOLLOW_ACKED)
+		ASSERT(zab->durable.current_epoch == zab->follow->epoch);
 }

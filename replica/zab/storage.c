@@ -25,8 +25,8 @@ static void note_mark(struct zab *zab, zxid_t zxid, const struct blob *txn)
 	if (zxid_counter(zxid) != 1)
 		return;
 	mark = mark_of(zxid, txn);
-	marks_add(&zab->marks, &mark);
-	zab->has_new_mark = true;
+	marks_add(&zab->storing.marks, &mark);
+	zab->storing.has_new_mark = true;
 }
 
 void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
@@ -36,19 +36,19 @@ void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
 	/* Before the transaction is on disk: a start tells from the log whether it came to that. */
 	zab_note_reconfig(zab, zxid, txn);
 	zab_emit_txn(zab, ZAB_APPEND, zxid, txn,
-		     zab->is_staging ? zab->staged.base : zab->committed);
+		     zab->storing.is_staging ? zab->storing.staged.base : zab->committed);
 }
 
 /* While the server lines change, a dispute can need the space of two old marks. */
 static struct blob *encode_marks(struct zab *zab)
 {
-	struct marks marks = zab->marks;
+	struct marks marks = zab->storing.marks;
 
 	for (;;) {
 		buf_reset(&zab->scratch);
 		marks_write(&zab->scratch, &marks);
-		identity_write(&zab->scratch, &zab->next_identity);
-		voter_sets_write(&zab->scratch, &zab->voter_sets);
+		identity_write(&zab->scratch, &zab->storing.identity);
+		voter_sets_write(&zab->scratch, &zab->storing.voter_sets);
 		dispute_write(zab, &zab->scratch);
 		if (zab->scratch.size <= ZAB_MARKS_SIZE_MAX)
 			return blob_new(buf_bytes(&zab->scratch));
@@ -59,66 +59,67 @@ static struct blob *encode_marks(struct zab *zab)
 void zab_set_epochs(struct zab *zab, uint32_t accepted_epoch, uint32_t current_epoch,
 		    enum zab_standing standing)
 {
-	bool is_install = zab->is_staging;
+	bool is_install = zab->storing.is_staging;
 	struct zab_action *action;
 	struct blob *marks;
 
-	zab->has_new_mark = false;
+	zab->storing.has_new_mark = false;
 	marks = encode_marks(zab);
 	action = zab_emit(zab, is_install ? ZAB_INSTALL_SNAPSHOT : ZAB_SET_EPOCHS, marks);
 	action->bytes = blob_bytes(marks);
 	ASSERT(accepted_epoch >= current_epoch);
-	ASSERT(zab->pending_count < ZAB_PENDING_MAX);
+	ASSERT(zab->storing.pending_count < ZAB_PENDING_MAX);
 	action->accepted_epoch = accepted_epoch;
 	action->current_epoch = current_epoch;
 	action->standing = standing;
-	action->zxid = zab->staged.base;
-	zab->pending[zab->pending_count++] = (struct zab_pending){
+	action->zxid = zab->storing.staged.base;
+	zab->storing.pending[zab->storing.pending_count++] = (struct zab_pending){
 		.accepted_epoch = accepted_epoch,
 		.current_epoch = current_epoch,
 		.appended = zab_appended(zab),
 		.is_install = is_install,
 		.standing = standing,
-		.identity = zab->next_identity,
+		.identity = zab->storing.identity,
 	};
 }
 
 void zab_store_marks(struct zab *zab)
 {
-	if (zab->has_new_mark && zab->may_deliver && zab->pending_count == 0)
-		zab_set_epochs(zab, zab->accepted_epoch, zab->current_epoch, zab->standing);
+	if (zab->storing.has_new_mark && zab->may_deliver && zab->storing.pending_count == 0)
+		zab_set_epochs(zab, zab->durable.accepted_epoch, zab->durable.current_epoch,
+			       zab->durable.standing);
 }
 
 void zab_truncate(struct zab *zab, zxid_t zxid)
 {
-	ASSERT(!zab->is_staging);
-	ASSERT(zab->logged == zab_appended(zab));
+	ASSERT(!zab->storing.is_staging);
+	ASSERT(zab->durable.logged == zab_appended(zab));
 	ASSERT(zxid >= zab->delivered);
 	history_truncate(&zab->history, zxid);
-	marks_truncate(&zab->marks, zxid);
-	zab->logged = zxid;
+	marks_truncate(&zab->storing.marks, zxid);
+	zab->durable.logged = zxid;
 	if (MUTATES(zab, ZAB_MUTATION_KEEP_AT_TRUNC))
 		return;
 	zab_emit(zab, ZAB_TRUNCATE, NULL)->zxid = zxid;
-	zab->truncating++;
+	zab->storing.truncating++;
 }
 
 bool zab_is_drained(const struct zab *zab)
 {
-	return zab->logged == zab_appended(zab) && zab->pending_count == 0 && zab->truncating == 0;
+	return zab->durable.logged == zab_appended(zab) && zab->storing.pending_count == 0 &&
+	       zab->storing.truncating == 0;
 }
 
 void zab_trim(struct zab *zab)
 {
-	zxid_t limit = zab->tree;
+	zxid_t limit = zab->durable.tree;
 
-	if (zab_has_learners(zab))
-		leader_for_each(zab, learner)
-		{
-			if (learner->phase >= LEARNER_SYNCING && !learner->feed.is_behind &&
-			    learner->informed < limit)
-				limit = learner->informed;
-		}
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase >= LEARNER_SYNCING && !learner->feed.is_behind &&
+		    learner->informed < limit)
+			limit = learner->informed;
+	}
 	history_trim(&zab->history, limit, zab->config.history_size_max - zab->history_cut_size,
 		     zab->config.history_count_max);
 }
@@ -128,15 +129,17 @@ static void install(struct zab *zab)
 {
 	zxid_t last = history_last(&zab->history);
 
-	ASSERT(zab->is_staging);
-	if (MUTATES(zab, ZAB_MUTATION_KEEP_LOG_AT_SNAP) && last > history_last(&zab->staged)) {
-		history_release(&zab->staged); /* the old log seems to go on behind the snapshot */
+	ASSERT(zab->storing.is_staging);
+	if (MUTATES(zab, ZAB_MUTATION_KEEP_LOG_AT_SNAP) &&
+	    last > history_last(&zab->storing.staged)) {
+		history_release(
+			&zab->storing.staged); /* the old log seems to go on behind the snapshot */
 	} else {
 		history_release(&zab->history);
-		zab->history = zab->staged;
-		history_init(&zab->staged, 0);
+		zab->history = zab->storing.staged;
+		history_init(&zab->storing.staged, 0);
 	}
-	zab->is_staging = false;
+	zab->storing.is_staging = false;
 	zab->has_broken_log = false;
 	zab->suspect = SUSPECT_NONE;
 	dispute_note_new_tree(zab);
@@ -144,41 +147,41 @@ static void install(struct zab *zab)
 
 void zab_finish_pending(struct zab *zab)
 {
-	struct zab_pending done = zab->pending[0];
+	struct zab_pending done = zab->storing.pending[0];
 
-	ASSERT(zab->pending_count > 0);
-	zab->pending_count--;
-	for (size_t i = 0; i < zab->pending_count; i++)
-		zab->pending[i] = zab->pending[i + 1];
-	zab->accepted_epoch = done.accepted_epoch;
-	zab->current_epoch = done.current_epoch;
-	zab->identity = done.identity;
+	ASSERT(zab->storing.pending_count > 0);
+	zab->storing.pending_count--;
+	for (size_t i = 0; i < zab->storing.pending_count; i++)
+		zab->storing.pending[i] = zab->storing.pending[i + 1];
+	zab->durable.accepted_epoch = done.accepted_epoch;
+	zab->durable.current_epoch = done.current_epoch;
+	zab->durable.identity = done.identity;
 	if (!zab_traits(zab).is_confirmed)
-		zab->standing = done.standing;
+		zab->durable.standing = done.standing;
 	if (done.is_install) {
-		zxid_t zxid = zab->staged.base;
+		zxid_t zxid = zab->storing.staged.base;
 
 		install(zab);
-		zab->base = zab->tree = zab->committed = zab->delivered = zxid;
+		zab->durable.base = zab->durable.tree = zab->committed = zab->delivered = zxid;
 		zab->known = zab->known > zxid ? zab->known : zxid;
-		zab->logged = done.appended;
+		zab->durable.logged = done.appended;
 		if (MUTATES(zab, ZAB_MUTATION_KEEP_LOG_AT_SNAP))
-			zab->logged = zab_appended(zab);
+			zab->durable.logged = zab_appended(zab);
 	}
-	if (done.appended > zab->logged)
-		zab->logged = done.appended;
+	if (done.appended > zab->durable.logged)
+		zab->durable.logged = done.appended;
 }
 
 void zab_abort_staged(struct zab *zab)
 {
-	if (!zab->is_staging)
+	if (!zab->storing.is_staging)
 		return;
-	for (size_t i = 0; i < zab->pending_count; i++)
-		if (zab->pending[i].is_install)
+	for (size_t i = 0; i < zab->storing.pending_count; i++)
+		if (zab->storing.pending[i].is_install)
 			return; /* too late: it will be valid */
 	zab_emit(zab, ZAB_ABORT_SNAPSHOT, NULL);
-	history_release(&zab->staged);
-	zab->is_staging = false;
+	history_release(&zab->storing.staged);
+	zab->storing.is_staging = false;
 }
 
 /* ---- the start ---- */
@@ -201,10 +204,10 @@ void zab_read_marks(struct zab *zab, struct bytes marks)
 	struct jute_reader reader;
 
 	jute_reader_init(&reader, marks.data, bytes_size(marks), bytes_size(marks));
-	marks_read(&reader, &zab->marks);
-	zab->identity = zab->next_identity = identity_read(&reader);
+	marks_read(&reader, &zab->storing.marks);
+	zab->durable.identity = zab->storing.identity = identity_read(&reader);
 	read_voter_sets(zab, &reader);
-	dispute_read(&zab->digests, &reader);
+	dispute_read(&zab->dispute, &reader);
 }
 
 void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
@@ -216,8 +219,8 @@ void zab_write_restored(struct buf *buf, uint64_t source, zxid_t restored_zxid)
 /* What comes before the oldest row of the log, as far as that can be known. */
 static bool begin_history(struct zab *zab, zxid_t oldest)
 {
-	if (oldest > zab->tree) {
-		history_init(&zab->history, zab->tree);
+	if (oldest > zab->durable.tree) {
+		history_init(&zab->history, zab->durable.tree);
 		return true;
 	}
 	if (zxid_counter(oldest) > 1) {
@@ -231,15 +234,15 @@ static bool begin_history(struct zab *zab, zxid_t oldest)
 int zab_recover(struct zab *zab, zxid_t zxid, struct blob *txn)
 {
 	ASSERT(!zab->is_started);
-	if (zab->logged == 0 && !begin_history(zab, zxid)) {
+	if (zab->durable.logged == 0 && !begin_history(zab, zxid)) {
 		note_mark(zab, zxid, txn);
-		zab->logged = zxid;
+		zab->durable.logged = zxid;
 		return 0;
 	}
 	if (!history_follows(history_last(&zab->history), zxid))
 		return -EBADMSG;
 	history_append(&zab->history, zxid, txn);
 	note_mark(zab, zxid, txn);
-	zab->logged = zxid;
+	zab->durable.logged = zxid;
 	return 0;
 }

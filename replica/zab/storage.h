@@ -5,6 +5,21 @@
 
 /* This server's own disk: what the core has asked it to store, and what it held at the start. */
 
+/*
+ * These values change only when the disk has reported a write as durable. Votes, promises and
+ * acknowledgments are made from them. The zxids are explained in zab.h.
+ */
+struct durable_state {
+	enum zab_standing standing;
+	uint32_t accepted_epoch;
+	uint32_t current_epoch;
+	struct identity identity;
+	zxid_t base; /* of the generation */
+	zxid_t tree;
+	zxid_t logged;
+	uint64_t first_digest; /* of the tree at the start */
+};
+
 /* A handful: more than one is on its way only under a mutation. */
 enum { ZAB_PENDING_MAX = 8 };
 
@@ -16,6 +31,21 @@ struct zab_pending {
 	bool is_install;
 	enum zab_standing standing;
 	struct identity identity;
+};
+
+struct storing_state {
+	/* zab_set_epochs stores these three. */
+	struct marks marks; /* of the first transactions of epochs */
+	struct identity identity;
+	struct voter_sets voter_sets;
+	bool has_new_mark; /* zab_store_marks has something to store. */
+
+	struct zab_pending pending[ZAB_PENDING_MAX];
+	size_t pending_count;
+	size_t truncating; /* ZAB_TRUNCATEs that are not durable yet */
+	/* A generation that is being received: at base, with what is appended after it. */
+	bool is_staging;
+	struct history staged;
 };
 
 void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn);

@@ -9,9 +9,9 @@
 
 struct zab_stranger *strangers_find(const struct zab *zab, int64_t sid)
 {
-	for (size_t i = 0; i < zab->stranger_count; i++)
-		if (zab->strangers[i].sid == sid)
-			return &zab->strangers[i];
+	for (size_t i = 0; i < zab->strangers.count; i++)
+		if (zab->strangers.items[i].sid == sid)
+			return &zab->strangers.items[i];
 	return NULL;
 }
 
@@ -20,9 +20,10 @@ void strangers_remember(struct zab *zab, const struct zab_stranger *stranger)
 	struct zab_stranger *known = strangers_find(zab, stranger->sid);
 
 	if (!known) {
-		zab->strangers = mem_realloc(zab->strangers,
-					     (zab->stranger_count + 1) * sizeof(*zab->strangers));
-		known = &zab->strangers[zab->stranger_count++];
+		zab->strangers.items =
+			mem_realloc(zab->strangers.items,
+				    (zab->strangers.count + 1) * sizeof(*zab->strangers.items));
+		known = &zab->strangers.items[zab->strangers.count++];
 	}
 	*known = *stranger;
 }
@@ -32,7 +33,7 @@ void strangers_forget(struct zab *zab, int64_t sid)
 	struct zab_stranger *known = strangers_find(zab, sid);
 
 	if (known)
-		*known = zab->strangers[--zab->stranger_count];
+		*known = zab->strangers.items[--zab->strangers.count];
 }
 
 bool zab_is_stranger(const struct zab *zab, int64_t sid)
@@ -42,8 +43,8 @@ bool zab_is_stranger(const struct zab *zab, int64_t sid)
 
 bool zab_has_readable_data(const struct zab *zab)
 {
-	for (size_t i = 0; i < zab->stranger_count; i++)
-		if (zab->strangers[i].is_restored)
+	for (size_t i = 0; i < zab->strangers.count; i++)
+		if (zab->strangers.items[i].is_restored)
 			return false;
 	for (size_t i = 0; zab_traits(zab).is_blank && i < zab->election.peer_count; i++)
 		if (zab->election.peers[i].disk.logged > 0 ||
@@ -79,7 +80,7 @@ void zab_keep_out(struct zab *zab, int64_t sid)
 		zab_log(zab, LOG_LEVEL_WARN,
 			"server %lld has data of epoch %lld, which this ensemble, in epoch %u, "
 			"never had: it stays out. " ZAB_STRANGER_ADVICE,
-			(long long)sid, (long long)disk->current_epoch, zab->lead.epoch);
+			(long long)sid, (long long)disk->current_epoch, zab->lead->epoch);
 }
 
 /* Observers, Apache's servers and earlier versions show their old data only in ACKEPOCH. */
@@ -87,7 +88,7 @@ bool zab_keeps_out_older(struct zab *zab, int64_t sid, zxid_t zxid)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
 
-	if (!identity_is_after(&zab->lead.identity, zxid) ||
+	if (!identity_is_after(&zab->lead->identity, zxid) ||
 	    (peer && zab_has_source_of(zab, &peer->disk)) ||
 	    MUTATES(zab, ZAB_MUTATION_IGNORE_MARKS))
 		return false;

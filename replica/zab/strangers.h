@@ -21,11 +21,16 @@ struct zab_stranger {
 	int64_t its_epoch; /* then its currentEpoch */
 };
 
+struct strangers {
+	struct zab_stranger *items; /* at most one for each member */
+	size_t count;
+	bool has_said_kept_out; /* This server itself stays out, and the log says so. */
+};
+
 /* The end of every message about data that stays out. */
 #define ZAB_STRANGER_ADVICE                                                                        \
 	"That data may be the only copy: read \"Two histories\" in zkfsd-operations(7) before "    \
-	"you "                                                                                     \
-	"stop a server and move zkfs-1 in its dataDir aside"
+	"you stop a server and move zkfs-1 in its dataDir aside"
 
 /* The result is NULL if sid is no stranger. */
 struct zab_stranger *strangers_find(const struct zab *zab, int64_t sid);

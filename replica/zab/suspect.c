@@ -7,7 +7,7 @@
 void suspect_begin(struct zab *zab, const char *why, zxid_t zxid)
 {
 	zab->suspect = SUSPECT_DRAINING;
-	zab->digests.is_on_probation = true;
+	zab->dispute.is_on_probation = true;
 	zab_leave(zab, LOG_LEVEL_ERROR,
 		  "digest mismatch: %s at 0x%llx, so this server does not serve until it has saved "
 		  "and replaced its own",
@@ -22,8 +22,8 @@ bool suspect_may_elect(struct zab *zab)
 	}
 	if (zab_is_suspect(zab)) {
 		/* An appointment does not say where the leader's log ends. */
-		zab->appointed = ZAB_NOBODY;
-		zab->is_handed_over = false;
+		zab->looking.appointed = ZAB_NOBODY;
+		zab->looking.is_handed_over = false;
 	}
 	return zab->suspect != SUSPECT_SAVING;
 }
@@ -40,12 +40,12 @@ void suspect_note_saved(struct zab *zab)
  */
 bool suspect_may_install(struct zab *zab)
 {
-	if (!zab_is_suspect(zab) || zab->delivered == zab->base ||
+	if (!zab_is_suspect(zab) || zab->delivered == zab->durable.base ||
 	    zab_appended(zab) >= zab->delivered)
 		return true;
 	zab_leave(zab, LOG_LEVEL_ERROR,
 		  "the data of server %lld ends at 0x%llx, but 0x%llx was committed: it is refused",
-		  (long long)zab->follow.leader, (unsigned long long)zab_appended(zab),
+		  (long long)zab->follow->leader, (unsigned long long)zab_appended(zab),
 		  (unsigned long long)zab->delivered);
 	return false;
 }
@@ -56,8 +56,8 @@ bool suspect_may_install(struct zab *zab)
  */
 bool suspect_may_send_log(const struct zab *zab, const struct learner *learner)
 {
-	if (!zab_is_suspect(zab) || learner->last_zxid == zab->lead.history)
+	if (!zab_is_suspect(zab) || learner->last_zxid == zab->lead->history)
 		return true;
 	return learner->has_extensions && learner->last_zxid > 0 &&
-	       zxid_epoch(learner->last_zxid) >= zxid_epoch(zab->lead.history);
+	       zxid_epoch(learner->last_zxid) >= zxid_epoch(zab->lead->history);
 }

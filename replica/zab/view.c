@@ -64,8 +64,8 @@ static enum ensemble_state looking_state_of(enum zab_standing standing)
 static void describe_self(const struct zab *zab, struct ensemble_member *member)
 {
 	member->role = role_of(zab->state);
-	member->zxid = zab->logged;
-	member->lag = lag_of(zab, zab->logged);
+	member->zxid = zab->durable.logged;
+	member->lag = lag_of(zab, zab->durable.logged);
 	member->contact_ms = 0;
 	member->checkup = zab->view.checkup;
 	if (zab->view.has_history)
@@ -75,12 +75,13 @@ static void describe_self(const struct zab *zab, struct ensemble_member *member)
 	if (zab->is_serving ? zab_has_diverged(zab) : zab_is_suspect(zab))
 		member->state = ENSEMBLE_DIVERGED;
 	else if (zab->is_serving)
-		member->state = is_late(zab, &zab->view.progress, zab->logged) ? ENSEMBLE_LAGGING
-									       : ENSEMBLE_IN_SYNC;
-	else if (zab->has_said_kept_out)
+		member->state = is_late(zab, &zab->view.progress, zab->durable.logged)
+					? ENSEMBLE_LAGGING
+					: ENSEMBLE_IN_SYNC;
+	else if (zab->strangers.has_said_kept_out)
 		member->state = ENSEMBLE_FOREIGN;
 	else if (zab->state == ZAB_LOOKING)
-		member->state = looking_state_of(zab->standing);
+		member->state = looking_state_of(zab->durable.standing);
 	else
 		member->state = ENSEMBLE_SYNCING;
 }
@@ -124,12 +125,12 @@ static void describe_learner(const struct zab *zab, const struct learner *learne
 /* The server that this one follows: the leader, or an observer master. */
 static void describe_upstream(const struct zab *zab, struct ensemble_member *member)
 {
-	bool is_heard = is_recent(zab, zab->follow.heard_ms);
+	bool is_heard = is_recent(zab, zab->follow->heard_ms);
 
 	member->role = member->sid == zab->vote.leader ? ENSEMBLE_LEADER : ENSEMBLE_FOLLOWER;
 	member->state = is_heard ? ENSEMBLE_SERVING : ENSEMBLE_SILENT;
 	member->zxid = zab->known;
-	member->contact_ms = age_of(zab, zab->follow.heard_ms);
+	member->contact_ms = age_of(zab, zab->follow->heard_ms);
 }
 
 /* An observer master that sends no views hides its observers from the leader. */
@@ -164,8 +165,8 @@ static enum ensemble_state state_by_contact(const struct zab *zab, const struct 
 		return looking_state_of(contact->standing);
 	if (leads)
 		return ENSEMBLE_DISCONNECTED;
-	if (!has_voted && member->is_voter && contact->has_heartbeat && zab->is_electing &&
-	    !is_recent(zab, zab->looking_since_ms))
+	if (!has_voted && member->is_voter && contact->has_heartbeat && zab->looking.is_electing &&
+	    !is_recent(zab, zab->looking.since_ms))
 		return ENSEMBLE_SILENT;
 	return ENSEMBLE_STATE_UNKNOWN;
 }
@@ -212,8 +213,7 @@ static void add_checkup(const struct zab *zab, const struct contact *contact,
 static void describe(const struct zab *zab, struct ensemble_member *member)
 {
 	const struct contact *contact = contacts_get(zab, member->sid);
-	const struct learner *learner =
-		zab_has_learners(zab) ? leader_find_server(zab, member->sid) : NULL;
+	const struct learner *learner = leader_find_server(zab, member->sid);
 	bool follows = zab->is_serving && zab->state != ZAB_LEADING;
 
 	memcpy(member->version, contact->version, sizeof(member->version));
@@ -224,7 +224,7 @@ static void describe(const struct zab *zab, struct ensemble_member *member)
 	else if (learner &&
 		 (learner->phase > LEARNER_PROMISED || !zab_is_stranger(zab, member->sid)))
 		describe_learner(zab, learner, member);
-	else if (follows && member->sid == zab->follow.leader)
+	else if (follows && member->sid == zab->follow->leader)
 		describe_upstream(zab, member);
 	else
 		describe_contact(zab, contact, member);
@@ -294,7 +294,7 @@ static void grade_as_leader(const struct zab *zab, struct ensemble_view *view)
 			zab_voters_add(&voters, learner->sid);
 	}
 	view->leader = view->self;
-	view->epoch = zab->current_epoch;
+	view->epoch = zab->durable.current_epoch;
 	view->tolerated_failures = zab_tolerated_failures(zab, &voters);
 	view->grade = view->tolerated_failures < 0 ? ENSEMBLE_NOT_SERVING : grade_members(view);
 	handover_find_obstacles(zab, view);
@@ -302,13 +302,13 @@ static void grade_as_leader(const struct zab *zab, struct ensemble_view *view)
 
 static void grade_as_learner(const struct zab *zab, struct ensemble_view *view)
 {
-	if (!is_recent(zab, zab->follow.heard_ms)) {
+	if (!is_recent(zab, zab->follow->heard_ms)) {
 		view->grade = ENSEMBLE_GRADE_UNKNOWN;
-		view->since_ms = zab->now_ms - zab->follow.heard_ms - view_patience_ms(zab);
+		view->since_ms = zab->now_ms - zab->follow->heard_ms - view_patience_ms(zab);
 		return;
 	}
 	view->leader = zab->vote.leader;
-	view->epoch = zab->current_epoch;
+	view->epoch = zab->durable.current_epoch;
 	view->grade = grade_members(view);
 }
 
@@ -321,7 +321,7 @@ static int64_t find_newest(const struct zab *zab, const struct ensemble_view *vi
 
 	for (size_t i = 0; i < view->member_count; i++) {
 		const struct ensemble_member *member = &view->members[i];
-		int64_t epoch = member->sid == view->self ? zab->current_epoch
+		int64_t epoch = member->sid == view->self ? zab->durable.current_epoch
 							  : contacts_get(zab, member->sid)->epoch;
 
 		if (!member->is_voter || member->state != state ||
@@ -376,8 +376,8 @@ static msec_t aged(msec_t age_ms, msec_t by_ms)
 
 static void take_told(const struct zab *zab, struct ensemble_view *view)
 {
-	const struct ensemble_view *told = &zab->view.told;
-	msec_t age_ms = age_of(zab, zab->view.told_ms);
+	const struct ensemble_view *told = &zab->follow->told;
+	msec_t age_ms = age_of(zab, zab->follow->told_ms);
 
 	ensemble_view_init(view);
 	view->grade = told->grade;
@@ -403,7 +403,8 @@ static void take_told(const struct zab *zab, struct ensemble_view *view)
 
 void view_take(const struct zab *zab, struct ensemble_view *ret_view)
 {
-	if (zab->view.told.member_count > 0 && is_recent(zab, zab->view.told_ms))
+	if (zab->follow && zab->follow->told.member_count > 0 &&
+	    is_recent(zab, zab->follow->told_ms))
 		take_told(zab, ret_view);
 	else
 		take_own(zab, ret_view);
@@ -423,7 +424,7 @@ void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)
 		bool is_observer = members->members[i].is_observer;
 
 		if (sid == zab->config.myid ||
-		    (is_observer && zab->is_master && leader_find_server(zab, sid)))
+		    (is_observer && zab_is_master(zab) && leader_find_server(zab, sid)))
 			describe(zab, ensemble_add(ret_view, sid));
 	}
 	add_joiners(zab, ret_view);

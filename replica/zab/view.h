@@ -40,9 +40,6 @@ struct view {
 	bool has_history;             /* zab_set_history was called */
 	struct ensemble_history history;
 	struct ensemble_checkup checkup;
-	/* The last VIEW of the current leader; it has no members before the first. */
-	struct ensemble_view told;
-	msec_t told_ms;
 };
 
 /* The view without its addresses and sentences. The caller releases it. */

@@ -33,9 +33,7 @@ void view_note_role(struct zab *zab)
 void view_note_ping(struct zab *zab)
 {
 	zab->view.is_due = true;
-	set_progress(zab, &zab->view.progress, zab->logged, zab_appended(zab));
-	if (!zab_has_learners(zab))
-		return;
+	set_progress(zab, &zab->view.progress, zab->durable.logged, zab_appended(zab));
 	leader_for_each(zab, learner)
 	{
 		if (learner->phase == LEARNER_SYNCED)
@@ -88,11 +86,11 @@ void view_lose_learner(struct zab *zab, const struct learner *learner)
 static void remember(struct zab *zab, const struct ensemble_member *member)
 {
 	struct contact *contact = contacts_edit(zab, member->sid);
-	msec_t heard_ms = zab->view.told_ms - member->contact_ms;
+	msec_t heard_ms = zab->follow->told_ms - member->contact_ms;
 
 	if (!contact)
 		return;
-	if (!zab->is_master || !leader_find_server(zab, member->sid))
+	if (!zab_is_master(zab) || !leader_find_server(zab, member->sid))
 		contact->checkup = member->checkup;
 	if (member->contact_ms == ENSEMBLE_NOT_KNOWN || heard_ms < contact->heard_ms)
 		return;
@@ -104,14 +102,13 @@ static void remember(struct zab *zab, const struct ensemble_member *member)
 
 void view_lose_leader(struct zab *zab)
 {
-	struct contact *leader = contacts_edit(zab, zab->follow.leader);
+	struct contact *leader = contacts_edit(zab, zab->follow->leader);
 
-	ensemble_view_release(&zab->view.told);
-	if (!leader || zab->follow.phase != FOLLOW_BROADCAST ||
-	    leader->heard_ms > zab->follow.heard_ms)
+	if (!leader || zab->follow->phase != FOLLOW_BROADCAST ||
+	    leader->heard_ms > zab->follow->heard_ms)
 		return;
 	leader->voted_ms = CONTACT_NEVER;
-	leader->heard_ms = zab->follow.heard_ms;
+	leader->heard_ms = zab->follow->heard_ms;
 	leader->zxid = zab_appended(zab);
 }
 
@@ -145,13 +142,13 @@ static void report(struct zab *zab)
 	struct ensemble_view view;
 	struct buf data;
 
-	if (zab->state == ZAB_FOLLOWING && !zab->is_master && !zab->config.compares_trees &&
+	if (zab->state == ZAB_FOLLOWING && !zab_is_master(zab) && !zab->config.compares_trees &&
 	    !zab->view.has_history && zab->view.checkup.freshness == ENSEMBLE_UNREPORTED)
 		return;
 	view_take_report(zab, &view);
 	encode(&view, &data);
 	packet.data = buf_bytes(&data);
-	zab_send_packet(zab, zab->follow.link, &packet);
+	zab_send_packet(zab, zab->follow->link, &packet);
 	buf_release(&data);
 	ensemble_view_release(&view);
 }
@@ -159,7 +156,7 @@ static void report(struct zab *zab)
 void view_note_own_state(struct zab *zab)
 {
 	zab->view.is_due = true;
-	if (zab->follow.has_extensions && zab->follow.link != ZAB_LINK_NONE)
+	if (zab->follow && zab->follow->has_extensions && zab->follow->link != ZAB_LINK_NONE)
 		report(zab);
 }
 
@@ -170,14 +167,14 @@ void view_take_from_leader(struct zab *zab, struct bytes data)
 	/* A view is no reason to leave a leader: without one, the others are unknown. */
 	if (!zab->config.version || ensemble_view_read(data, &told) < 0)
 		return;
-	ensemble_view_release(&zab->view.told);
-	zab->follow.has_extensions = true;
-	zab->view.told = told;
-	zab->view.told_ms = zab->now_ms;
+	ensemble_view_release(&zab->follow->told);
+	zab->follow->has_extensions = true;
+	zab->follow->told = told;
+	zab->follow->told_ms = zab->now_ms;
 	zab->view.is_due = true;
 	for (size_t i = 0; i < told.member_count; i++)
 		remember(zab, &told.members[i]);
-	if (zab->is_master)
+	if (zab_is_master(zab))
 		send_to_learners(zab, data);
 	report(zab);
 }

@@ -164,9 +164,9 @@ static void explain_changed_lines(const struct zab *zab, const struct census *ce
 				  struct buf *text)
 {
 	const struct voter_set *unmet =
-		voter_sets_find_unmet(&zab->voter_sets, could_vote_for_me, &zab->election);
+		voter_sets_find_unmet(&zab->storing.voter_sets, could_vote_for_me, &zab->election);
 
-	if (!unmet || voter_sets_match(&zab->voter_sets, &zab->committed_members))
+	if (!unmet || voter_sets_match(&zab->storing.voter_sets, &zab->committed_members))
 		return;
 	buf_append_text(text, "the server lines differ from those under which this server last "
 			      "served. To rule out two leaders, it waits for a majority of these "
@@ -311,8 +311,8 @@ static void find_reason(const struct zab *zab, struct buf *text)
 
 static bool is_waiting(const struct zab *zab)
 {
-	return zab->state == ZAB_LOOKING && zab->is_electing &&
-	       zab->now_ms >= zab->looking_since_ms + EXPLAIN_AFTER_MS;
+	return zab->state == ZAB_LOOKING && zab->looking.is_electing &&
+	       zab->now_ms >= zab->looking.since_ms + EXPLAIN_AFTER_MS;
 }
 
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
@@ -321,7 +321,7 @@ bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 	bool is_about_address;
 
 	text[0] = '\0';
-	if (zab->state != ZAB_LOOKING || !zab->is_electing)
+	if (zab->state != ZAB_LOOKING || !zab->looking.is_electing)
 		return false;
 	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
 	explain_two_ensembles(zab, &reason);
@@ -338,14 +338,14 @@ bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 
 void zab_explain_waiting(struct zab *zab)
 {
-	msec_t silent_ms = zab->now_ms - zab->said_waiting_ms;
+	msec_t silent_ms = zab->now_ms - zab->waiting.said_ms;
 	char text[ZAB_REASON_SIZE_MAX];
 
-	if (!is_waiting(zab) || (zab->said_waiting[0] && silent_ms < EXPLAIN_AFTER_MS) ||
+	if (!is_waiting(zab) || (zab->waiting.said[0] && silent_ms < EXPLAIN_AFTER_MS) ||
 	    !zab_why_no_leader(zab, text) ||
-	    (strcmp(text, zab->said_waiting) == 0 && silent_ms < EXPLAIN_EVERY_MS))
+	    (strcmp(text, zab->waiting.said) == 0 && silent_ms < EXPLAIN_EVERY_MS))
 		return;
-	memcpy(zab->said_waiting, text, sizeof(text));
-	zab->said_waiting_ms = zab->now_ms;
+	memcpy(zab->waiting.said, text, sizeof(text));
+	zab->waiting.said_ms = zab->now_ms;
 	zab_log(zab, LOG_LEVEL_WARN, "%s", text);
 }

@@ -34,11 +34,6 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
-static struct learner *find_learner(const struct zab *zab, zab_link_t link)
-{
-	return zab_has_learners(zab) ? leader_find(zab, link) : NULL;
-}
-
 /* ---- life ---- */
 
 void zab_config_init(struct zab_config *config)
@@ -78,29 +73,27 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	if (!config->version)
 		zab->config.heartbeat_ms = 0;
 	zab->lease = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
-	zab->appointed = ZAB_NOBODY;
-	zab->standing = durable->standing;
+	zab->looking.appointed = ZAB_NOBODY;
+	zab->durable.standing = durable->standing;
 	zab->has_torn_log = durable->has_torn_log;
-	zab->accepted_epoch = durable->accepted_epoch;
-	zab->current_epoch = durable->current_epoch;
-	zab->base = durable->base_zxid;
-	zab->tree = durable->tree_zxid;
+	zab->durable.accepted_epoch = durable->accepted_epoch;
+	zab->durable.current_epoch = durable->current_epoch;
+	zab->durable.base = durable->base_zxid;
+	zab->durable.tree = durable->tree_zxid;
 	zab->committed = durable->committed_zxid;
 	zab->known = durable->committed_zxid;
 	zab->delivered = durable->committed_zxid;
 	zab_read_marks(zab, durable->marks);
-	zab->digest = durable->tree_digest;
+	zab->durable.first_digest = durable->tree_digest;
 	if (durable->is_tree_wrong && zab_traits(zab).is_confirmed)
 		zab->suspect = SUSPECT_DRAINING;
 	history_init(&zab->history, durable->tree_zxid);
-	history_init(&zab->staged, 0);
-	list_init(&zab->lead.learners);
+	history_init(&zab->storing.staged, 0);
 	spool_init(&zab->txns, SPOOL_CHUNK_LARGE);
-	spool_init(&zab->packets, SPOOL_CHUNK_LARGE);
-	spool_init(&zab->wholes, SPOOL_CHUNK_SMALL);
+	spool_init(&zab->actions.packets, SPOOL_CHUNK_LARGE);
+	spool_init(&zab->actions.wholes, SPOOL_CHUNK_SMALL);
 	buf_init(&zab->scratch, INT32_MAX);
-	buf_init(&zab->output, INT32_MAX);
-	zab->follow.lost_at_ms = zab->follow.needed_at_ms = INT64_MAX;
+	buf_init(&zab->actions.output, INT32_MAX);
 	election_init(&zab->election, config->myid, &zab->committed_members, claims_notify, zab);
 	if (zab_last_seen(zab))
 		election_set_members(&zab->election, &zab->committed_members,
@@ -117,66 +110,60 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 
 void zab_free(struct zab *zab)
 {
-	struct list *link;
-
 	if (!zab)
 		return;
-	while ((link = list_first(&zab->lead.learners)))
-		leader_free_learner(list_item(link, struct learner, link_in_list));
+	leader_free(zab);
+	learner_free(zab);
 	zab_forget_actions(zab);
-	spool_release(&zab->packets);
-	spool_release(&zab->wholes);
-	free(zab->queue);
-	free(zab->syncs.waiting);
+	spool_release(&zab->actions.packets);
+	spool_release(&zab->actions.wholes);
+	free(zab->actions.queue);
 	zab_forget_held(zab);
-	free(zab->held);
-	free(zab->strangers);
+	free(zab->looking.held);
+	free(zab->strangers.items);
 	free(zab->contacts.items);
-	ensemble_view_release(&zab->view.told);
 	history_release(&zab->history);
-	history_release(&zab->staged);
+	history_release(&zab->storing.staged);
 	election_release(&zab->election);
 	members_release(&zab->committed_members);
 	members_release(&zab->last_seen_members);
-	members_release(&zab->leader_members);
-	members_release(&zab->former_members);
 #ifdef WITH_MUTATIONS
 	members_release(&zab->weakened_members);
 #endif
 	spool_release(&zab->txns);
 	buf_release(&zab->scratch);
-	buf_release(&zab->output);
+	buf_release(&zab->actions.output);
 	free(zab);
 }
 
 void zab_start(struct zab *zab, msec_t now_ms)
 {
 	ASSERT(!zab->is_started);
-	if (zab->logged < zab->tree) {
+	if (zab->durable.logged < zab->durable.tree) {
 		history_release(&zab->history); /* the tree is ahead of all rows */
-		history_init(&zab->history, zab->tree);
+		history_init(&zab->history, zab->durable.tree);
 	}
-	zab->logged = history_last(&zab->history);
-	ASSERT(zab->committed <= zab->logged);
-	if (zab->logged == 0)
+	zab->durable.logged = history_last(&zab->history);
+	ASSERT(zab->committed <= zab->durable.logged);
+	if (zab->durable.logged == 0)
 		zab->suspect = SUSPECT_NONE; /* no leader would send a snapshot for that */
 	if (zab_traits(zab).is_alone)
 		zab_mark_end(zab);
 	zab_trim(zab);
 	/* The configuration's transaction never came to the log, and so was not acknowledged here.
 	 */
-	if (zab->last_seen_members.version > zab->logged)
+	if (zab->last_seen_members.version > zab->durable.logged)
 		zab_see_members(zab, &zab->committed_members);
 	zab_see_history(zab);
 	zab->is_started = true;
 	zab->now_ms = now_ms;
-	zab->looking_since_ms = now_ms;
-	zab->destination.warn_at_ms = now_ms;
+	zab->looking.since_ms = now_ms;
+	zab->misdirection.warn_at_ms = now_ms;
 	if (zab_rights(zab).vote == RIGHTS_VOTES_LATE)
 		candidacy_abstain(&zab->election, now_ms);
 	zab_take_role(zab, ZAB_LOOKING, 0, false);
 	if (MUTATES(zab, ZAB_MUTATION_APPLY_TAIL_AT_RESTART)) {
-		zab->known = zab->logged;
+		zab->known = zab->durable.logged;
 		zab->may_deliver = true;
 		zab_advance(zab);
 		zab->may_deliver = false;
@@ -197,12 +184,12 @@ void zab_tick(struct zab *zab, msec_t now_ms)
 		zab_advance(zab);
 	if (zab->state == ZAB_LEADING)
 		leader_tick(zab);
-	else if (zab->state != ZAB_LOOKING)
+	else if (zab->follow)
 		learner_tick(zab);
 	else
 		zab_explain_waiting(zab);
 	zab_tick_votes(zab);
-	if (zab->is_master)
+	if (zab_is_master(zab))
 		leader_tick(zab);
 	zab_settle(zab);
 }
@@ -210,17 +197,17 @@ void zab_tick(struct zab *zab, msec_t now_ms)
 msec_t zab_next_tick_ms(const struct zab *zab)
 {
 	msec_t election = election_next_tick_ms(&zab->election);
-	msec_t master = zab->is_master ? leader_next_tick_ms(zab) : INT64_MAX;
+	msec_t master = zab_is_master(zab) ? leader_next_tick_ms(zab) : INT64_MAX;
 	msec_t role = INT64_MAX;
 
 	if (zab->is_dead)
 		return INT64_MAX;
 	if (zab->state == ZAB_LEADING)
 		role = leader_next_tick_ms(zab);
-	else if (zab->state != ZAB_LOOKING)
+	else if (zab->follow)
 		role = learner_next_tick_ms(zab);
-	else if (!zab->is_electing && zab->look_at_ms > zab->now_ms)
-		role = zab->look_at_ms;
+	else if (!zab->looking.is_electing && zab->looking.begin_at_ms > zab->now_ms)
+		role = zab->looking.begin_at_ms;
 	else
 		role = zab_votes_due_ms(zab);
 	return msec_min(msec_min(election, role), msec_min(master, delivery_next_tick_ms(zab)));
@@ -248,7 +235,7 @@ void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach)
 	zab_forget_held_of(zab, sid);
 	contacts_note_reach(zab, sid, reach);
 	election_set_reachable(&zab->election, sid, reach, zab->now_ms);
-	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)
+	if (zab->follow)
 		learner_set_reachable(zab, sid, reach == ELECTION_REACHABLE);
 	if (zab->is_started)
 		zab_settle(zab);
@@ -261,7 +248,7 @@ void zab_link_accepted(struct zab *zab, zab_link_t link)
 	ASSERT(link != ZAB_LINK_NONE);
 	if (zab->is_dead)
 		return;
-	if (!zab_has_learners(zab)) {
+	if (!zab->lead) {
 		zab_close_link(zab, link, "this server's role does not need it");
 		return;
 	}
@@ -271,15 +258,12 @@ void zab_link_accepted(struct zab *zab, zab_link_t link)
 
 void zab_connected(struct zab *zab, zab_link_t link)
 {
-	bool is_wanted = zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING;
-
 	if (zab->is_dead)
 		return;
-	if (!is_wanted || zab->follow.phase != FOLLOW_CONNECTING) {
+	if (!zab->follow || zab->follow->phase != FOLLOW_CONNECTING) {
+		/* The connection has crossed our ZAB_DISCONNECT. */
 		if (link != ZAB_LINK_NONE)
-			zab_close_link(zab, link,
-				       "this server's role does not need it"); /* it crossed our
-										   ZAB_DISCONNECT */
+			zab_close_link(zab, link, "this server's role does not need it");
 		return;
 	}
 	learner_connected(zab, link);
@@ -288,13 +272,12 @@ void zab_connected(struct zab *zab, zab_link_t link)
 
 static bool is_leaders_link(const struct zab *zab, zab_link_t link)
 {
-	return (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING) &&
-	       link != ZAB_LINK_NONE && zab->follow.link == link;
+	return zab->follow && link != ZAB_LINK_NONE && zab->follow->link == link;
 }
 
 bool zab_link_is_proven(const struct zab *zab, zab_link_t link)
 {
-	const struct learner *learner = find_learner(zab, link);
+	const struct learner *learner = leader_find(zab, link);
 
 	return learner ? learner->phase == LEARNER_SYNCED : is_leaders_link(zab, link);
 }
@@ -306,11 +289,11 @@ void zab_link_closed(struct zab *zab, zab_link_t link)
 	if (zab->is_dead)
 		return;
 	if (is_leaders_link(zab, link)) {
-		zab->follow.link = ZAB_LINK_NONE;
+		zab->follow->link = ZAB_LINK_NONE;
 		zab_leave(zab, LOG_LEVEL_WARN,
 			  "the connection to the leader, server %lld, has ended",
-			  (long long)zab->follow.leader);
-	} else if ((learner = find_learner(zab, link))) {
+			  (long long)zab->follow->leader);
+	} else if ((learner = leader_find(zab, link))) {
 		leader_link_closed(zab, learner);
 	}
 	zab_settle(zab);
@@ -324,7 +307,7 @@ void zab_packet(struct zab *zab, zab_link_t link, const struct zab_packet *packe
 		return;
 	if (is_leaders_link(zab, link))
 		learner_packet(zab, packet);
-	else if ((learner = find_learner(zab, link)))
+	else if ((learner = leader_find(zab, link)))
 		leader_packet(zab, learner, packet);
 	zab_settle(zab); /* of a link that was closed here: nothing */
 }
@@ -346,20 +329,20 @@ static void logged(struct zab *zab)
 		zab_advance(zab);
 	if (zab->state == ZAB_LEADING)
 		leader_commit(zab);
-	else if (zab->state != ZAB_LOOKING)
+	else if (zab->follow)
 		learner_ack(zab);
 	zab_advance(zab);
 }
 
 void zab_logged(struct zab *zab, zxid_t zxid)
 {
-	if (zab->is_dead || zab->is_staging)
+	if (zab->is_dead || zab->storing.is_staging)
 		return; /* a staged generation's appends count from its installation on */
 	if (MUTATES(zab, ZAB_MUTATION_NO_DRAIN) && zxid > zab_appended(zab))
 		return;
 	ASSERT(zxid <= zab_appended(zab));
-	if (zxid > zab->logged) {
-		zab->logged = zxid;
+	if (zxid > zab->durable.logged) {
+		zab->durable.logged = zxid;
 		logged(zab);
 	}
 	zab_settle(zab);
@@ -370,7 +353,7 @@ void zab_epochs_durable(struct zab *zab)
 	if (zab->is_dead)
 		return;
 	zab_finish_pending(zab);
-	if (zab->state == ZAB_FOLLOWING || zab->state == ZAB_OBSERVING)
+	if (zab->follow)
 		learner_epochs_durable(zab);
 	logged(zab);
 	zab_settle(zab);
@@ -380,19 +363,19 @@ void zab_truncated(struct zab *zab)
 {
 	if (zab->is_dead)
 		return;
-	ASSERT(zab->truncating > 0);
-	zab->truncating--;
+	ASSERT(zab->storing.truncating > 0);
+	zab->storing.truncating--;
 	zab->advanced_ms = zab->now_ms;
 	zab_settle(zab);
 }
 
 void zab_tree_durable(struct zab *zab, zxid_t zxid)
 {
-	if (zab->is_dead || zab->is_staging)
+	if (zab->is_dead || zab->storing.is_staging)
 		return; /* the old generation's, or one that may become void */
-	ASSERT(zxid >= zab->tree);
-	ASSERT(zxid <= zab->delivered && zxid <= zab->logged);
-	zab->tree = zxid;
+	ASSERT(zxid >= zab->durable.tree);
+	ASSERT(zxid <= zab->delivered && zxid <= zab->durable.logged);
+	zab->durable.tree = zxid;
 	zab_trim(zab);
 }
 
@@ -400,7 +383,7 @@ void zab_tree_durable(struct zab *zab, zxid_t zxid)
 
 void zab_snapshot_opened(struct zab *zab, zab_link_t link, zxid_t zxid)
 {
-	struct learner *learner = find_learner(zab, link);
+	struct learner *learner = leader_find(zab, link);
 
 	if (zab->is_dead || !learner)
 		return;
@@ -410,7 +393,7 @@ void zab_snapshot_opened(struct zab *zab, zab_link_t link, zxid_t zxid)
 
 void zab_snapshot_sent(struct zab *zab, zab_link_t link)
 {
-	struct learner *learner = find_learner(zab, link);
+	struct learner *learner = leader_find(zab, link);
 
 	if (zab->is_dead || !learner)
 		return;
@@ -428,7 +411,7 @@ void zab_snapshot_received(struct zab *zab, zab_link_t link, bool is_good)
 
 void zab_link_drained(struct zab *zab, zab_link_t link, struct history *txns)
 {
-	struct learner *learner = find_learner(zab, link);
+	struct learner *learner = leader_find(zab, link);
 
 	if (zab->is_dead || !learner)
 		return;
@@ -456,10 +439,10 @@ void zab_tree_saved(struct zab *zab)
 
 bool zab_can_propose(const struct zab *zab)
 {
-	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead.phase == LEAD_ESTABLISHED &&
-	       zab->lead.successor == zab->config.myid &&
-	       zab->lead.handover.phase < HANDOVER_LINGERING &&
-	       zxid_counter(zab->lead.proposed) < UINT32_MAX - 1 &&
+	return !zab->is_dead && zab->state == ZAB_LEADING && zab->lead->phase == LEAD_ESTABLISHED &&
+	       zab->lead->successor == zab->config.myid &&
+	       zab->lead->handover.phase < HANDOVER_LINGERING &&
+	       zxid_counter(zab->lead->proposed) < UINT32_MAX - 1 &&
 	       history_size_after(&zab->history, zab->known) < zab->config.outstanding_size_max;
 }
 
@@ -479,10 +462,10 @@ bool zab_is_in_touch(const struct zab *zab, msec_t now_ms)
 		       !delivery_is_blocked(zab);
 	/* An election begins only after the last sync. */
 	if (zab->state == ZAB_LOOKING)
-		return !zab_is_drained(zab) && zab->looking_since_ms > recent_ms;
+		return !zab_is_drained(zab) && zab->looking.since_ms > recent_ms;
 	if (zab->state == ZAB_LEADING)
-		return zab->lead.phase > LEAD_DISCOVERY;
-	return zab->follow.phase > FOLLOW_INFO;
+		return zab->lead->phase > LEAD_DISCOVERY;
+	return zab->follow->phase > FOLLOW_INFO;
 }
 
 msec_t zab_sync_advanced_ms(const struct zab *zab)
@@ -493,7 +476,7 @@ msec_t zab_sync_advanced_ms(const struct zab *zab)
 zxid_t zab_next_zxid(const struct zab *zab)
 {
 	ASSERT(zab->state == ZAB_LEADING);
-	return zab->lead.proposed + 1;
+	return zab->lead->proposed + 1;
 }
 
 void zab_propose(struct zab *zab, zxid_t zxid, struct blob *txn)
@@ -508,10 +491,10 @@ void zab_send(struct zab *zab, zab_link_t link, const struct zab_packet *packet)
 {
 	if (zab->is_dead)
 		return;
-	if (zab->state == ZAB_LEADING || (zab->is_master && link != ZAB_LINK_NONE))
+	if (zab->state == ZAB_LEADING || (zab_is_master(zab) && link != ZAB_LINK_NONE))
 		leader_answer(zab, link, packet);
-	else if (zab->state != ZAB_LOOKING && zab->follow.phase == FOLLOW_BROADCAST)
-		zab_send_packet(zab, zab->follow.link, packet);
+	else if (zab->follow && zab->follow->phase == FOLLOW_BROADCAST)
+		zab_send_packet(zab, zab->follow->link, packet);
 }
 
 void zab_hand_over(struct zab *zab, int64_t target)

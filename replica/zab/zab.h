@@ -63,7 +63,7 @@
  *  8. History has no gap, neither where it is kept nor where it is sent.
  *  9. A SNAP replaces tree and log as a whole, or not at all.
  * 10. Only a member's disk votes: not an empty one, not a copy (quorum/standing.h).
- * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.c),
+ * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.h),
  *     if their identities differ (quorum/identity.h) or both have transactions of one epoch. A
  *     leader stays whatever the other has.
  * 12. From UPTODATE on the vote carries the new epoch. Otherwise servers that restart may never
@@ -71,7 +71,7 @@
  * 13. After the static server lines have changed, an epoch needs a majority of the former voters
  *     too (quorum/voter_set.h).
  * 14. A learner gets the answers to its requests, commits and SYNCs alike, in the order of the
- *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.c).
+ *     requests. Only a leader that a quorum still follows answers a sync (zab/leader_sync.h).
  * 15. A log is truncated only on a leader's order, and never below what was delivered.
  *
  * Invariants (zab_check):
@@ -94,7 +94,7 @@ struct zab_config {
 	int32_t init_limit; /* ticks */
 	int32_t sync_limit;
 	int32_t connect_limit; /* ticks for the way to the leader; 0: init_limit */
-	/* In ms; 0: the defaults of election.h and leader.c, and no pause. */
+	/* In ms; 0: the defaults of election.h and patience.c, and no pause. */
 	msec_t resend_min_ms; /* between the notifications of an election */
 	msec_t resend_max_ms;
 	msec_t followers_wait_ms;   /* of a new leader for enough followers */
@@ -106,7 +106,7 @@ struct zab_config {
 	size_t history_count_max;
 	/* A follower in the broadcast is dropped if it has not acknowledged more than this. */
 	size_t pinned_size_max;
-	/* A learner that catches up gets about this much at a time (zab/leader_feed.c). */
+	/* A learner that catches up gets about this much at a time (zab/leader_feed.h). */
 	size_t batch_size;
 	/* Transactions proposed and not committed; zab_can_propose is false beyond it. */
 	size_t outstanding_size_max;
@@ -117,7 +117,7 @@ struct zab_config {
 	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
 	 */
 	bool may_bootstrap;
-	/* Followers serve observers, which connect to them (zab/master.c). */
+	/* Followers serve observers, which connect to them (zab/master.h). */
 	bool has_observer_masters;
 	/* Whether the ensemble's configuration may change while it runs (reconfigEnabled). */
 	bool may_reconfigure;

@@ -36,7 +36,7 @@ enum {
 
 /*
  * A server offers this feature only under a leader that sends heartbeats, and that has its quorum
- * confirm each sync (replica/zab/heartbeat.h, leader_sync.c).
+ * confirm each sync (replica/zab/heartbeat.h, leader_sync.h).
  */
 static bool has_zkfsd_leader(const struct zk_client *client)
 {

@@ -31,7 +31,7 @@
  *	response   int verdict, long zxid, int err, buffer body
  *
  * The offer also means that the sync is confirmed: a leader with this extension answers it only if
- * a quorum still follows (replica/zab/leader_sync.c). The mount relies on that (fs/file/sync.h).
+ * a quorum still follows (replica/zab/leader_sync.h). The mount relies on that (fs/file/sync.h).
  * The exception is a learner whose leader lacks the extension: it makes the offer all the same.
  *
  * Barrier. A server answers NOT_APPLIED only when the request can no longer be applied:

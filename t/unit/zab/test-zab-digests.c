@@ -1,5 +1,6 @@
 /* The members compare their trees (replica/zab/digests.h). */
 #include "replica/zab/digests.h"
+#include "replica/zab/dispute.h"
 #include "t/unit/zab/zab-peers.h"
 
 enum { OURS = 0x1111, OTHER = 0x2222, THIRD = 0x3333 };
@@ -12,7 +13,7 @@ enum { LEADER = 3, REPORT_SIZE = 40, PATIENCE_MS = 3 * PING_MS };
 struct stored {
 	struct marks marks;
 	struct voter_sets voter_sets;
-	struct digests digests;
+	struct dispute dispute;
 };
 
 static struct stored stored(void)
@@ -26,7 +27,7 @@ static struct stored stored(void)
 	marks_read(&reader, &result.marks);
 	(void)identity_read(&reader); /* No test has one. */
 	result.voter_sets = voter_sets_read(&reader);
-	digests_read(&result.digests, &reader);
+	dispute_read(&result.dispute, &reader);
 	return result;
 }
 
@@ -94,7 +95,7 @@ static void a_dispute_is_logged_and_stored_once_and_so_is_its_end(void **state)
 		assert_int_equal(take_log("a quorum has confirmed"), round == 0);
 		assert_int_equal(take_actions(ZAB_SET_EPOCHS), round == 0);
 	}
-	assert_int_equal(stored().digests.disputed_since, 0);
+	assert_int_equal(stored().dispute.since, 0);
 }
 
 static void a_dispute_keeps_its_beginning_when_the_opponent_changes(void **state)
@@ -103,8 +104,8 @@ static void a_dispute_keeps_its_beginning_when_the_opponent_changes(void **state
 	hear_round(REPORTS(HAS(2, OTHER)));
 	hear_commit(NEW_EPOCH + 1);
 	hear_round(REPORTS(HAS(4, OTHER)));
-	assert_int_equal(stored().digests.disputed_since, LOG_END);
-	assert_int_equal(stored().digests.opponent, 4);
+	assert_int_equal(stored().dispute.since, LOG_END);
+	assert_int_equal(stored().dispute.opponent, 4);
 }
 
 static void a_dispute_with_server_0_is_stored(void **state)
@@ -115,16 +116,16 @@ static void a_dispute_with_server_0_is_stored(void **state)
 	tell(LEADER, ZAB_DIGEST_QUERY, LOG_END);
 	measure();
 	hear_data(LEADER, ZAB_DIGESTS, LOG_END, bytes_of(report_of_0, REPORT_SIZE));
-	assert_int_equal(stored().digests.disputed_since, LOG_END);
+	assert_int_equal(stored().dispute.since, LOG_END);
 }
 
 static void the_opponent_is_the_leader_or_else_the_highest_server(void **state)
 {
 	be_follower(FIVE);
 	hear_round(REPORTS(HAS(4, OTHER), HAS(LEADER, THIRD), HAS(5, OTHER)));
-	assert_int_equal(stored().digests.opponent, LEADER);
+	assert_int_equal(stored().dispute.opponent, LEADER);
 	hear_round(REPORTS(HAS(2, OTHER), HAS(5, THIRD), HAS(4, OTHER)));
-	assert_int_equal(stored().digests.opponent, 5);
+	assert_int_equal(stored().dispute.opponent, 5);
 }
 
 static void a_dispute_ends_when_the_opponent_agrees_and_not_when_it_is_absent(void **state)
@@ -143,7 +144,7 @@ static void a_dispute_goes_on_while_anybody_differs(void **state)
 	hear_round(REPORTS(HAS(2, OTHER)));
 	hear_commit(NEW_EPOCH + 1);
 	hear_round(REPORTS(HAS(2, OURS), HAS(4, OTHER)));
-	assert_int_equal(stored().digests.disputed_since, LOG_END);
+	assert_int_equal(stored().dispute.since, LOG_END);
 }
 
 static void a_dispute_ends_when_the_opponent_is_no_voter_any_more(void **state)
@@ -171,7 +172,7 @@ static zxid_t dispute_of_copy(const struct digest_report *reports)
 	record.disk.base_zxid = record.disk.tree_zxid = LOG_END - 1;
 	follow(LEADER);
 	hear_round(reports);
-	return stored().digests.disputed_since;
+	return stored().dispute.since;
 }
 
 static struct digest_report party(int64_t sid, uint64_t digest, zxid_t since, int64_t opponent)
@@ -261,7 +262,7 @@ static void a_contradiction_is_stored_at_once_and_its_end_with_a_ping(void **sta
 	plain_size = bytes_size(record.disk.marks);
 	zab_set_contradicted(rig.zab, LOG_END);
 	pass_time(1);
-	assert_true(stored().digests.is_contradicted);
+	assert_true(stored().dispute.is_contradicted);
 	assert_true(bytes_size(record.disk.marks) > plain_size);
 	take_actions(ZAB_SET_EPOCHS);
 	zab_set_contradicted(rig.zab, 0);
@@ -271,7 +272,7 @@ static void a_contradiction_is_stored_at_once_and_its_end_with_a_ping(void **sta
 	pass_time(1);
 	assert_false(take_actions(ZAB_SET_EPOCHS));
 	tell(LEADER, ZAB_PING, NEW_EPOCH);
-	assert_false(stored().digests.is_contradicted);
+	assert_false(stored().dispute.is_contradicted);
 }
 
 static void a_stored_dispute_rests_while_a_new_leader_begins_no_round(void **state)
@@ -319,7 +320,7 @@ static void a_dispute_is_stored_even_if_the_record_is_full(void **state)
 		admit(2, PEER_NEVER_SYNCS);
 		admit(3, PEER_NEVER_SYNCS);
 		after = stored();
-		assert_true(after.digests.is_contradicted);
+		assert_true(after.dispute.is_contradicted);
 		assert_int_equal(after.voter_sets.count, count);
 		assert_int_equal(after.marks.count, count == 1 ? MARKS_MAX : MARKS_MAX - 2);
 		assert_non_null(marks_find(&after.marks, 1));
