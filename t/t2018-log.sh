@@ -129,4 +129,11 @@ test_expect_success 'SIGUSR1 turns on the trace of votes' - <<\EOT
 	kill -USR1 "$pid" && logs "DEBUG zab: vote to server 2"
 EOT
 
+test_expect_success 'at level debug, an election gives the reasons for its decisions' - <<\EOT
+	: >log &&
+	{ "$builddir/zkfsd" -f --log-level debug member.cfg 2>log & } &&
+	test_when_finished "kill $!; wait $!" &&
+	logs "DEBUG zab: election round 1: does not vote: this server's data gives it no vote"
+EOT
+
 test_done

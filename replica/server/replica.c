@@ -45,8 +45,10 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	replica->config.zab.compares_trees = config->zab.version != NULL;
 	replica->config.zab.logs_moves = config->hold_ms > 0;
 	replica->lapsed_said_ms = ZAB_NEVER_MS;
-	if (!config->is_standalone)
+	if (!config->is_standalone) {
 		replica->zab = zab_new(&replica->config.zab, durable);
+		zab_set_tracing(replica->zab, config->server.traces);
+	}
 	/* The core has its own copy, and the caller's may go. */
 	replica->config.zab.members = replica->config.zab.last_seen = (struct members){0};
 	return replica;
@@ -217,6 +219,8 @@ void replica_set_tracing(struct replica *replica, bool traces)
 	replica->config.server.traces = traces;
 	if (replica->server)
 		server_set_tracing(replica->server, traces);
+	if (replica->zab)
+		zab_set_tracing(replica->zab, traces);
 }
 
 void replica_drop_server(struct replica *replica)

@@ -1,5 +1,6 @@
 #include "replica/zab/candidacy.h"
 
+#include "replica/zab/election_trace.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/mutation.h"
 
@@ -206,6 +207,9 @@ static enum candidacy_step withdraw(struct election *election)
 {
 	struct candidacy *candidacy = &election->candidacy;
 
+	election_trace(election, RULE_CANDIDACY, "withdraws: %s",
+		       candidacy->has_audience ? "no quorum has voted for this server in time"
+					       : "too few voters could elect this server");
 	if (candidacy->has_audience) {
 		candidacy_fail(election, election->now_ms);
 		forget_silent(election);
@@ -215,8 +219,11 @@ static enum candidacy_step withdraw(struct election *election)
 	return CANDIDACY_WITHDRAW;
 }
 
-static enum candidacy_step stand(struct candidacy *candidacy)
+static enum candidacy_step stand(struct election *election)
 {
+	struct candidacy *candidacy = &election->candidacy;
+
+	election_trace(election, RULE_CANDIDACY, "stands for election again");
 	candidacy->is_withdrawn = false;
 	candidacy->is_still_followed = false;
 	candidacy->pause_until_ms = 0;
@@ -259,14 +266,17 @@ static enum candidacy_step review_abstention(struct election *election)
 	struct candidacy *candidacy = &election->candidacy;
 
 	if (candidacy->awaits_all && election->now_ms >= candidacy->abstain_until_ms) {
+		election_trace(election, RULE_RIGHTS,
+			       "stops waiting for missing voters after a torn commit");
 		candidacy->awaits_all = false;
 		candidacy->abstain_until_ms = election->now_ms + CANDIDACY_ABSTAIN_MS;
 		return CANDIDACY_NEW_ROUND;
 	}
 	if (election->now_ms < candidacy->abstain_until_ms && !is_newest(election, &election->own))
 		return CANDIDACY_STAY;
+	election_trace(election, RULE_RIGHTS, "stops abstaining after a torn commit");
 	candidacy->abstain_until_ms = 0;
-	return candidacy->pause_until_ms == 0 ? stand(candidacy) : CANDIDACY_NEW_ROUND;
+	return candidacy->pause_until_ms == 0 ? stand(election) : CANDIDACY_NEW_ROUND;
 }
 
 enum candidacy_step candidacy_review(struct election *election)
@@ -285,12 +295,15 @@ enum candidacy_step candidacy_review(struct election *election)
 		return review_abstention(election);
 	if (candidacy->is_withdrawn && candidacy->has_audience &&
 	    now_ms >= candidacy->pause_until_ms)
-		return stand(candidacy);
+		return stand(election);
 	if (run_timer(&candidacy->give_up_at_ms, is_candidate, now_ms, limit_ms))
 		return withdraw(election);
 	/* A candidate that is alive withdraws first, and says so. */
 	if (run_timer(&candidacy->orphaned_at_ms, is_orphan, now_ms,
 		      limit_ms + ELECTION_FINALIZE_MS)) {
+		election_trace(election, RULE_DIFFERENCE(2),
+			       "votes again: the own vote of server %lld has not come",
+			       (long long)election->proposal.leader);
 		candidacy->orphaned_at_ms = INT64_MAX;
 		return CANDIDACY_NEW_ROUND;
 	}

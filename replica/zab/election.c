@@ -2,56 +2,12 @@
 
 #include <stdlib.h>
 
+#include "replica/zab/election_send.h"
+#include "replica/zab/election_trace.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/formation.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-
-/* ---- sending ---- */
-
-static void write_message(struct election *election, const struct zab_vote *vote)
-{
-	const struct members *committed = election->committed;
-	struct notification notification = {
-		.state = election->state,
-		.vote = *vote,
-		.election_epoch =
-			election->state == ZAB_LOOKING ? election->round : election->settled_round,
-		.version = NOTIFICATION_VERSION,
-		.config = bytes_of(committed->text, committed->text_size),
-	};
-
-	buf_reset(&election->message);
-	notification_write(&election->message, &notification);
-	ASSERT(!election->message.error); /* MEMBERS_TEXT_SIZE_MAX is far below its maximum */
-}
-
-static void send_vote(struct election *election, int64_t sid, const struct zab_vote *vote)
-{
-	write_message(election, vote);
-	election->send(election->data, sid, buf_bytes(&election->message));
-}
-
-static void send_to(struct election *election, int64_t sid)
-{
-	send_vote(election, sid, &election->proposal);
-}
-
-static void broadcast(struct election *election)
-{
-	write_message(election, &election->proposal);
-	for (size_t i = 0; i < election->peer_count; i++)
-		election->send(election->data, election->peers[i].sid,
-			       buf_bytes(&election->message));
-	election->resend_at_ms = election->now_ms + election->resend_ms;
-}
-
-static void resend_soon(struct election *election)
-{
-	election->resend_ms = election->resend_min_ms;
-	if (election->resend_at_ms > election->now_ms + election->resend_ms)
-		election->resend_at_ms = election->now_ms + election->resend_ms;
-}
 
 /* ---- deciding ---- */
 
@@ -92,6 +48,8 @@ static bool has_leader_voted(const struct election *election)
 static void count_votes(struct election *election)
 {
 	struct election_vote vote = election_own_ballot(election);
+	long long leader = vote.vote.leader;
+	bool is_unanimous;
 
 	if (!vote.is_present || !election_is_quorum(election, ELECTION_RECEIVED, &vote) ||
 	    !has_leader_voted(election)) {
@@ -101,9 +59,15 @@ static void count_votes(struct election *election)
 	if (!election->is_finalizing) {
 		election->is_finalizing = true;
 		election->finalize_at_ms = election->now_ms + ELECTION_FINALIZE_MS;
+		election_trace(election, RULE_LOOK, "a quorum votes for server %lld", leader);
 	}
-	if (election->now_ms >= election->finalize_at_ms || all_have_voted(election, &vote))
-		decide(election, &election->proposal, election->round);
+	is_unanimous = all_have_voted(election, &vote);
+	if (!is_unanimous && election->now_ms < election->finalize_at_ms)
+		return;
+	election_trace(election, RULE_LOOK, "elects server %lld: %s", leader,
+		       is_unanimous ? "all reachable voters agree"
+				    : "no better vote has come in time");
+	decide(election, &election->proposal, election->round);
 }
 
 /* ---- the votes of LOOKING servers ---- */
@@ -112,7 +76,7 @@ static void propose(struct election *election, const struct zab_vote *vote)
 {
 	election->proposal = *vote;
 	election->is_finalizing = false;
-	broadcast(election);
+	election_broadcast(election);
 }
 
 static void enter_round(struct election *election, int64_t round)
@@ -178,6 +142,20 @@ static void review(struct election *election)
 	}
 }
 
+static void trace_refusal(const struct election *election, const struct election_peer *peer,
+			  const struct zab_vote *vote)
+{
+	if (election_is_better(election, vote, &election->proposal))
+		election_trace(election, RULE_CANDIDACY,
+			       "does not vote for server %lld: this server has withdrawn or "
+			       "abstains, and votes neither for itself nor for an older history",
+			       (long long)vote->leader);
+	else if (!election_is_same_vote(vote, &election->proposal))
+		election_trace(election, RULE_ORDER,
+			       "keeps its vote: that of server %lld is not better",
+			       (long long)peer->sid);
+}
+
 /*
  * A LOOKING vote of this round or a later one, from a server that votes, while
  * this one does. Whose vote is the first of the round may have been settled
@@ -194,10 +172,18 @@ static void take_vote(struct election *election, struct election_peer *peer,
 		propose(election, prefers(election, &vote->vote, &election->floor)
 					  ? &vote->vote
 					  : &election->floor);
+		election_trace(election, RULE_LOOK,
+			       "joins the round of server %lld, and votes for server %lld",
+			       (long long)peer->sid, (long long)election->proposal.leader);
 	} else if (prefers(election, &vote->vote, &election->proposal)) {
+		election_trace(election, RULE_ORDER,
+			       "votes for server %lld, whose epoch, zxid or ID is higher",
+			       (long long)vote->vote.leader);
 		propose(election, &vote->vote);
-	} else if (is_first) {
-		send_to(election, peer->sid);
+	} else {
+		trace_refusal(election, peer, &vote->vote);
+		if (is_first)
+			election_send_to(election, peer->sid);
 	}
 	peer->received = *vote;
 }
@@ -212,6 +198,10 @@ static void begin_to_vote(struct election *election, enum election_right right)
 	election->right = right;
 	election->own.zxid = standing_traits(disk->standing).is_blank ? 0 : disk->logged;
 	election->floor = right == ELECTION_FORMS ? formation_best(election) : election->own;
+	election_trace(election, RULE_FORMATION, "votes for server %lld: %s",
+		       (long long)election->floor.leader,
+		       right == ELECTION_FORMS ? "all voters are there to form an ensemble"
+					       : "it was told to begin an ensemble");
 	propose(election, &election->floor);
 	for (size_t i = 0; i < election->peer_count; i++) {
 		struct election_peer *peer = &election->peers[i];
@@ -237,6 +227,7 @@ static void stop_voting(struct election *election)
 static void form_again(struct election *election)
 {
 	enter_round(election, election->round + 1);
+	election_trace(election, RULE_FORMATION, "stops voting: the data of a voter has changed");
 	stop_voting(election);
 }
 
@@ -250,8 +241,11 @@ static void try_to_vote(struct election *election)
 	right = formation_right(election);
 	if (right == election->right)
 		return;
-	if (election->right == ELECTION_BEGINS)
+	if (election->right == ELECTION_BEGINS) {
+		election_trace(election, RULE_FORMATION,
+			       "does not begin an empty ensemble beside a voter's data");
 		stop_voting(election);
+	}
 	if (right != ELECTION_NO_VOTE)
 		begin_to_vote(election, right);
 }
@@ -283,8 +277,12 @@ static void call_to_round(struct election *election, const struct election_peer 
 	const struct zab_vote *vote = &peer->looking.vote;
 
 	if (election->candidacy.is_withdrawn && election->proposal.zxid == -1 && vote->zxid != -1 &&
-	    vote->leader == peer->sid && prefers(election, vote, &election->proposal))
+	    vote->leader == peer->sid && prefers(election, vote, &election->proposal)) {
+		election_trace(election, RULE_CANDIDACY,
+			       "votes for server %lld, to call it to this round",
+			       (long long)peer->sid);
 		propose(election, vote);
+	}
 }
 
 static void hear_looking(struct election *election, struct election_peer *peer,
@@ -293,17 +291,25 @@ static void hear_looking(struct election *election, struct election_peer *peer,
 	/* The others may be about to settle, which Apache's servers do not announce. */
 	if (election_is_voteless(election) && election->resend_ms > ELECTION_ASK_MS_MAX &&
 	    !election_votes_match(ELECTION_RECEIVED, &peer->looking, vote))
-		resend_soon(election);
+		election_resend_soon(election);
 	peer->looking = *vote;
 	peer->is_looking_fresh = !is_first;
 	peer->out_of_election.is_present = false;
 	if (has_withdrawn(election, peer)) {
+		election_trace(election, RULE_DIFFERENCE(1),
+			       "votes again: server %lld has withdrawn", (long long)peer->sid);
 		vote_again(election, vote->election_epoch);
 	} else if (vote->vote.zxid == -1 || vote->election_epoch < election->round) {
+		election_trace(
+			election, RULE_LOOK, "does not count server %lld: %s", (long long)peer->sid,
+			vote->vote.zxid == -1 ? "it casts no vote" : "it is in an earlier round");
 		/* What it said in this round it said before it was started again. */
 		peer->received.is_present = false;
 		call_to_round(election, peer);
 	} else if (overrates_me(election, &vote->vote)) {
+		election_trace(election, RULE_DIFFERENCE(8),
+			       "votes again: server %lld overrates this server's history",
+			       (long long)peer->sid);
 		vote_again(election, vote->election_epoch + 1);
 	} else if (!election_is_voteless(election)) {
 		take_vote(election, peer, vote);
@@ -314,15 +320,22 @@ static void hear_looking(struct election *election, struct election_peer *peer,
 /* ---- the votes of settled servers ---- */
 
 /* Only the leader's own round names its attempt: its followers may report other rounds. */
-static void join(struct election *election, const struct election_vote *vote)
+static void join(struct election *election, const struct election_vote *vote, const char *rule,
+		 const char *why)
 {
 	const struct election_peer *leader = election_find_peer(election, vote->vote.leader);
 	int64_t round = leader ? leader->out_of_election.election_epoch : vote->election_epoch;
 
-	if (candidacy_puts_off(election, &vote->vote, round))
-		resend_soon(election);
-	else
-		decide(election, &vote->vote, vote->election_epoch);
+	if (candidacy_puts_off(election, &vote->vote, round)) {
+		election_trace(election, RULE_CANDIDACY,
+			       "waits before it accepts server %lld, whose history is older",
+			       (long long)vote->vote.leader);
+		election_resend_soon(election);
+		return;
+	}
+	election_trace(election, rule, "accepts server %lld as the leader: %s",
+		       (long long)vote->vote.leader, why);
+	decide(election, &vote->vote, vote->election_epoch);
 }
 
 /*
@@ -334,7 +347,7 @@ static void join_if_agreed(struct election *election, enum election_set set,
 {
 	if (!election->is_decided && election_is_committed_quorum(election, set, vote) &&
 	    election_is_leader_confirmed(election, set, vote))
-		join(election, vote);
+		join(election, vote, RULE_FOLLOWING, "a quorum has settled on it");
 }
 
 /* FastLeaderElection.receivedFollowingNotification */
@@ -350,9 +363,10 @@ static void hear_settled(struct election *election, struct election_peer *peer,
 	peer->out_of_election = *vote;
 	join_if_agreed(election, ELECTION_OUT_OF_ELECTION, vote);
 	if (!election->is_decided && election_takes_leaders_word(election, peer, vote))
-		join(election, vote);
+		join(election, vote, RULE_DIFFERENCE(3), "it says that it leads");
 	if (!election->is_decided && election_completes_quorum(election, vote))
-		join(election, &election_find_peer(election, vote->vote.leader)->out_of_election);
+		join(election, &election_find_peer(election, vote->vote.leader)->out_of_election,
+		     RULE_DIFFERENCE(3), "this server completes its quorum");
 }
 
 /*
@@ -365,6 +379,8 @@ static void join_round(struct election *election, const struct election_vote *vo
 	    election_is_voteless(election))
 		return;
 	enter_round(election, vote->election_epoch);
+	election_trace(election, "FastLeaderElection.validVoter",
+		       "joins this round, but ignores a vote for a server that is no voter");
 	propose(election, &election->floor);
 }
 
@@ -385,7 +401,7 @@ static void hear(struct election *election, struct election_peer *peer,
 	 */
 	if (vote.state == ZAB_LOOKING && vote.election_epoch < election->round &&
 	    election_is_voter(election, election->myid))
-		send_to(election, peer->sid);
+		election_send_to(election, peer->sid);
 	if (vote.state == ZAB_OBSERVING)
 		return;
 	if (!election_is_voter(election, vote.vote.leader))
@@ -485,8 +501,11 @@ void election_set_members(struct election *election, const struct members *commi
 	election->peer_count = count;
 	if (!election_is_searching(election))
 		return;
-	if (!election_is_voter(election, election->proposal.leader))
+	if (!election_is_voter(election, election->proposal.leader)) {
+		election_trace(election, "FastLeaderElection.validVoter",
+			       "takes back any vote for a server that is no voter");
 		propose_first(election);
+	}
 	review(election);
 }
 
@@ -527,6 +546,23 @@ void election_set_disk(struct election *election, const struct election_disk *di
 	election->disk = *disk;
 }
 
+static void trace_start(const struct election *election)
+{
+	const struct zab_vote *own = &election->own;
+
+	if (own->leader != election->myid)
+		election_trace(election, "FastLeaderElection.getInitId",
+			       "does not stand: this server is no voter");
+	else if (election_is_voteless(election))
+		election_trace(election, RULE_RIGHTS,
+			       "does not vote: this server's data gives it no vote");
+	else if (election->candidacy.is_withdrawn)
+		election_trace(election, RULE_CANDIDACY, "lets other servers stand first");
+	else
+		election_trace(election, RULE_LOOK, "stands with epoch %lld and zxid 0x%llx",
+			       (long long)own->peer_epoch, (unsigned long long)own->zxid);
+}
+
 void election_start(struct election *election, struct zab_vote own, msec_t now_ms)
 {
 	ASSERT(own.leader == election->myid || own.leader == INT64_MIN);
@@ -550,6 +586,7 @@ void election_start(struct election *election, struct zab_vote own, msec_t now_m
 	election->right = own.zxid == -1 ? ELECTION_NO_VOTE : ELECTION_MEMBER;
 	candidacy_begin(election);
 	election->floor = first_vote(election);
+	trace_start(election);
 	election->resend_ms = election->resend_min_ms;
 	propose_first(election);
 	try_to_vote(election);
@@ -569,61 +606,10 @@ void election_appoint(struct election *election, struct zab_vote vote, msec_t no
 		election->peers[i].received.is_present = false;
 		election->peers[i].has_left = false; /* that was about the previous leader */
 	}
+	election_trace(election, "QuorumPeer.processReconfig, zab/handover.h",
+		       "accepts server %lld as the leader: it was appointed",
+		       (long long)vote.leader);
 	decide(election, &vote, election->round);
-}
-
-/* Whether the peer had voted for what was elected, or had settled on that leader before. */
-static bool has_agreed(const struct election *election, const struct election_peer *peer)
-{
-	if (peer->out_of_election.is_present)
-		return peer->out_of_election.vote.leader == election->elected.leader;
-	return peer->received.is_present &&
-	       election_is_same_vote(&peer->received.vote, &election->elected);
-}
-
-/*
- * A settled server's answer to a voter. Who votes already for what was elected
- * is told that vote, once: beside it, with the epoch that has begun since, the
- * vote of a leader looks better to Java than the one that it is about to follow.
- */
-static void answer_voter(struct election *election, struct election_peer *peer,
-			 const struct notification *notification)
-{
-	bool agrees = notification->election_epoch == election->settled_round &&
-		      election_is_same_vote(&notification->vote, &election->elected);
-
-	/* Within a round votes only get better: one that is given up was another process's. */
-	peer->has_left = notification->election_epoch != election->settled_round ||
-			 (has_agreed(election, peer) && !agrees);
-	if (agrees && !peer->was_confirmed)
-		send_vote(election, peer->sid, &election->elected);
-	else
-		send_to(election, peer->sid);
-	peer->was_confirmed = agrees;
-}
-
-static void hear_when_settled(struct election *election, struct election_peer *peer,
-			      const struct notification *notification)
-{
-	peer->is_ahead = notification->state == ZAB_LOOKING &&
-			 notification->election_epoch > election->settled_round;
-	if (notification->state == ZAB_LOOKING)
-		answer_voter(election, peer, notification);
-	else if (notification->state != ZAB_OBSERVING)
-		peer->has_left = notification->vote.leader != election->elected.leader;
-}
-
-/* Servers that don't vote are told the current vote, and not counted (WorkerReceiver.run). */
-static void answer_nonvoter(struct election *election, int64_t sid,
-			    const struct notification *notification)
-{
-	if (!election_is_member(election, sid))
-		election->ignored++;
-	/* Two that take each other for no voters have nothing to tell, and would never stop. */
-	if (election->round > 0 && election->state != ZAB_OBSERVING &&
-	    notification->state == ZAB_LOOKING &&
-	    (election->state != ZAB_LOOKING || election_is_voter(election, election->myid)))
-		send_to(election, sid);
 }
 
 static bool is_same_disk(const struct election_disk *a, const struct election_disk *b)
@@ -648,6 +634,8 @@ static void note_disk(struct election *election, struct election_peer *peer,
 		is_claimed && election->judge && election->judge(election->data, peer->sid, &claim);
 	if (!peer->is_stranger)
 		return;
+	election_trace(election, RULE_RIGHTS, "does not count server %lld: it has another history",
+		       (long long)peer->sid);
 	peer->looking.is_present = false;
 	peer->received.is_present = false;
 	peer->out_of_election.is_present = false;
@@ -686,14 +674,14 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 		candidacy_note(election, peer, &notification);
 	}
 	if (!peer)
-		answer_nonvoter(election, sid, &notification);
+		election_answer_nonvoter(election, sid, &notification);
 	else if (election_is_searching(election) && !peer->is_stranger)
 		hear(election, peer, &notification, is_first);
 	else if (election->state == ZAB_FOLLOWING || election->state == ZAB_LEADING)
-		hear_when_settled(election, peer, &notification);
+		election_answer_voter(election, peer, &notification);
 	if (election->state == ZAB_OBSERVING && notification.state == ZAB_LOOKING &&
 	    election->heard_version < election->committed->version)
-		send_to(election, sid); /* by its configuration it may know nobody else */
+		election_send_to(election, sid); /* by its configuration it may know nobody else */
 	review(election);
 }
 
@@ -710,15 +698,15 @@ void election_set_reachable(struct election *election, int64_t sid, enum electio
 	if (!election_is_searching(election))
 		return;
 	if (reach == ELECTION_REACHABLE) {
-		send_to(election, sid);
-		resend_soon(election);
+		election_send_to(election, sid);
+		election_resend_soon(election);
 	}
 	review(election);
 }
 
 void election_repeat(struct election *election, int64_t sid)
 {
-	send_to(election, sid);
+	election_send_to(election, sid);
 }
 
 void election_tick(struct election *election, msec_t now_ms)
@@ -730,7 +718,7 @@ void election_tick(struct election *election, msec_t now_ms)
 	if (election->is_decided || now_ms < election->resend_at_ms)
 		return;
 	election->resend_ms = msec_min(2 * election->resend_ms, election_resend_ms_max(election));
-	broadcast(election);
+	election_broadcast(election);
 }
 
 msec_t election_next_tick_ms(const struct election *election)
@@ -759,23 +747,6 @@ bool election_decided(const struct election *election, struct zab_vote *ret_vote
 	return true;
 }
 
-/*
- * Servers without a vote ask rarely, and a leader may need them for a formation. A voter that hears
- * only its leader cannot count the quorum itself.
- */
-static void tell_waiting(struct election *election)
-{
-	for (size_t i = 0; i < election->peer_count; i++) {
-		const struct election_peer *peer = &election->peers[i];
-
-		if (peer->looking.is_present &&
-		    (peer->looking.vote.zxid == -1 ||
-		     !members_is_voter(election->committed, peer->sid) ||
-		     (election->state == ZAB_LEADING && peer->disk.is_claimed)))
-			send_to(election, peer->sid);
-	}
-}
-
 void election_settle(struct election *election, enum zab_state state, struct zab_vote vote)
 {
 	bool is_new = election->is_decided;
@@ -788,5 +759,5 @@ void election_settle(struct election *election, enum zab_state state, struct zab
 	election->proposal = vote;
 	election->is_decided = false;
 	if (is_new && state != ZAB_OBSERVING)
-		tell_waiting(election);
+		election_tell_waiting(election);
 }

@@ -33,34 +33,34 @@
  * is reachable or unknown, and silent, is waited for until finalizeWait is over.
  *
  * Where it differs from Java, beside that:
- *  - A member that cannot win, or that too few can follow, withdraws (candidacy.h).
- *  - A leader is elected only after its own vote has come. A vote for a server that stays
- *    unheard is given up by a new round.
- *  - A member follows a server that says that it leads, without hearing the rest of that
- *    quorum, if it has voted for that server in this round or has withdrawn. It also follows a
- *    newly elected leader whose followers are a quorum together with this member.
- *  - Own and others' votes never go back to an earlier round: Java sets its clock
- *    back when it joins an ensemble of an earlier one. What is answered afterwards
- *    has the ensemble's round either way.
- *  - A voter counts by the last thing it said: one that was FOLLOWING and is LOOKING,
- *    or that has settled in another round, is in no set any more as what it was.
- *  - A voter whose first vote of a round changes nothing here is sent the proposal: it
- *    may have been settled still when that went out, and have dropped it.
- *  - A server that others follow leads only by the vote that it cast in this round, not
- *    by one that it has in common with them from before it was started again.
- *  - A vote for this server that names more history than it has begins a new round. Java
- *    takes it over, and finds out as the leader that a follower is ahead.
- *  - A LOOKING voter of the settled round whose vote is the elected one is answered with
- *    that vote, once, and not with the epoch that has begun since: Java takes that for a
- *    better vote, gives up the quorum it has, and waits for its next interval.
- *  - Who has no vote, an observer or an empty store, asks every two seconds at the
- *    latest, not every minute: an election does not need it, and so does not call it.
- *    election_resend_ms_max makes an exception beside Apache's servers.
- *  - OBSERVING answers nobody but who has an older configuration, and who is OBSERVING is
- *    not answered: no vote depends on it, and a Java voter would answer the answer, for
- *    ever.
- *  - The configuration in a notification is adopted by zab, if at all, and the vote
- *    counts even if that can't be read. See newer_version.
+ *  1. A member that cannot win, or that too few can follow, withdraws (candidacy.h).
+ *  2. A leader is elected only after its own vote has come. A vote for a server that stays
+ *     unheard is given up by a new round.
+ *  3. A member follows a server that says that it leads, without hearing the rest of that
+ *     quorum, if it has voted for that server in this round or has withdrawn. It also follows a
+ *     newly elected leader whose followers are a quorum together with this member.
+ *  4. Own and others' votes never go back to an earlier round: Java sets its clock
+ *     back when it joins an ensemble of an earlier one. What is answered afterwards
+ *     has the ensemble's round either way.
+ *  5. A voter counts by the last thing it said: one that was FOLLOWING and is LOOKING,
+ *     or that has settled in another round, is in no set any more as what it was.
+ *  6. A voter whose first vote of a round changes nothing here is sent the proposal: it
+ *     may have been settled still when that went out, and have dropped it.
+ *  7. A server that others follow leads only by the vote that it cast in this round, not
+ *     by one that it has in common with them from before it was started again.
+ *  8. A vote for this server that names more history than it has begins a new round. Java
+ *     takes it over, and finds out as the leader that a follower is ahead.
+ *  9. A LOOKING voter of the settled round whose vote is the elected one is answered with
+ *     that vote, once, and not with the epoch that has begun since: Java takes that for a
+ *     better vote, gives up the quorum it has, and waits for its next interval.
+ * 10. Who has no vote, an observer or an empty store, asks every two seconds at the
+ *     latest, not every minute: an election does not need it, and so does not call it.
+ *     election_resend_ms_max makes an exception beside Apache's servers.
+ * 11. OBSERVING answers nobody but who has an older configuration, and who is OBSERVING is
+ *     not answered: no vote depends on it, and a Java voter would answer the answer, for
+ *     ever.
+ * 12. The configuration in a notification is adopted by zab, if at all, and the vote
+ *     counts even if that can't be read. See newer_version.
  *
  * Invariants (election_check):
  *  1. round grows only
@@ -143,6 +143,8 @@ enum election_right {
 typedef void election_send_fn(void *data, int64_t sid, struct bytes bytes);
 /* Whether the voter sid, who says that of its disk, has another history than this server. */
 typedef bool election_judge_fn(void *data, int64_t sid, const struct claim *claim);
+/* The line is valid during the call. */
+typedef void election_trace_fn(void *data, const char *line);
 
 struct election {
 	int64_t myid;
@@ -150,6 +152,7 @@ struct election {
 	const struct members *last_seen; /* NULL, or newer than committed */
 	election_send_fn *send;
 	election_judge_fn *judge; /* NULL: nobody is a stranger */
+	election_trace_fn *trace; /* NULL: no reasons are written (election_trace.h) */
 	void *data;
 	struct buf message; /* what is being sent */
 

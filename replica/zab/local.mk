@@ -13,6 +13,8 @@ zab_sources = \
 	%D%/duplicate.c %D%/duplicate.h \
 	%D%/election.c %D%/election.h \
 	%D%/election_check.c \
+	%D%/election_send.c %D%/election_send.h \
+	%D%/election_trace.c %D%/election_trace.h \
 	%D%/election_votes.c %D%/election_votes.h \
 	%D%/follow.h \
 	%D%/formation.c %D%/formation.h \

@@ -171,6 +171,16 @@ void zab_start(struct zab *zab, msec_t now_ms)
 	zab_settle(zab);
 }
 
+static void log_reason(void *data, const char *line)
+{
+	zab_log(data, LOG_LEVEL_DEBUG, "%s", line);
+}
+
+void zab_set_tracing(struct zab *zab, bool traces)
+{
+	zab->election.trace = traces ? log_reason : NULL;
+}
+
 /* ---- events: time and election ---- */
 
 void zab_tick(struct zab *zab, msec_t now_ms)

@@ -190,6 +190,8 @@ void zab_free(struct zab *zab);
  */
 int zab_recover(struct zab *zab, zxid_t zxid, struct blob *txn);
 void zab_start(struct zab *zab, msec_t now_ms);
+/* With tracing, each decision of an election is a ZAB_LOG at level DEBUG. It is off at first. */
+void zab_set_tracing(struct zab *zab, bool traces);
 
 /* ---- events: time and election ---- */
 

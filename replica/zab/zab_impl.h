@@ -47,9 +47,10 @@
  *	               |
  *	output      action
  *
- *	election    election_check  election  candidacy  formation  election_votes
+ *	election    election_check  election  candidacy  formation
+ *	            election_send  election_votes  election_trace
  *
- * The election knows nothing of struct zab. It calls back only into claims.h.
+ * The election knows nothing of struct zab. It calls back only into claims.h, and to log.
  *
  * An event changes state, and may ask to leave the role (zab_leave) or to drop a learner
  * (leader_drop). Both take effect at its end, in zab_settle, so that no handler loses what it is

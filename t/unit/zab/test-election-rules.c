@@ -1,3 +1,4 @@
+#include "replica/zab/election_trace.h"
 #include "replica/zab/election_votes.h"
 #include "t/unit/zab/election-fixture.h"
 
@@ -507,6 +508,77 @@ static void both_configurations_must_agree_while_one_is_proposed(void **state)
 	members_release(&next);
 }
 
+/* ---- reasons ---- */
+
+static struct buf reasons;
+
+static void note_reason(void *data, const char *line)
+{
+	buf_printf(&reasons, "%s\n", line);
+}
+
+static void begin_to_trace(struct fixture *f)
+{
+	buf_init(&reasons, 4096);
+	f->election.trace = note_reason;
+}
+
+static void assert_reasons(const char *expected)
+{
+	buf_append(&reasons, "", 1);
+	assert_string_equal((const char *)reasons.data, expected);
+	buf_release(&reasons);
+}
+
+static void each_step_of_an_election_has_a_reason_and_a_rule(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, FIVE, 2);
+	begin_to_trace(&f);
+	start(&f, 5, 1);
+	say(&f, 1, ZAB_LOOKING, vote_of(1, 5, 1), 1);
+	say(&f, 1, ZAB_LOOKING, vote_of(1, 5, 1), 2);
+	say(&f, 4, ZAB_LOOKING, vote_of(4, 9, 1), 1);
+	say(&f, 3, ZAB_LOOKING, vote_of(3, 6, 1), 2);
+	say(&f, 1, ZAB_LOOKING, vote_of(3, 6, 1), 2);
+	advance(&f, ELECTION_FINALIZE_MS);
+	assert_int_equal(leader(&f), 3);
+	assert_reasons(
+		"election round 1: stands with epoch 1 and zxid 0x5 (" RULE_LOOK ")\n"
+		"election round 1: keeps its vote: that of server 1 is not better (" RULE_ORDER
+		")\n"
+		"election round 2: joins the round of server 1, and votes for server 2 (" RULE_LOOK
+		")\n"
+		"election round 2: does not count server 4: it is in an earlier round (" RULE_LOOK
+		")\n"
+		"election round 2: votes for server 3, whose epoch, zxid or ID is higher "
+		"(" RULE_ORDER ")\n"
+		"election round 2: a quorum votes for server 3 (" RULE_LOOK ")\n"
+		"election round 2: elects server 3: no better vote has come in time (" RULE_LOOK
+		")\n");
+	tear_down(&f);
+}
+
+static void a_server_says_why_it_withdraws_and_why_it_follows(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, THREE, 1);
+	begin_to_trace(&f);
+	start(&f, 5, 1);
+	advance(&f, CANDIDACY_PATIENCE_MS_MIN);
+	say(&f, 2, ZAB_FOLLOWING, vote_of(3, 5, 2), 1);
+	say(&f, 3, ZAB_LEADING, vote_of(3, 5, 2), 1);
+	assert_int_equal(leader(&f), 3);
+	assert_reasons("election round 1: stands with epoch 1 and zxid 0x5 (" RULE_LOOK ")\n"
+		       "election round 1: withdraws: too few voters could elect this server "
+		       "(" RULE_CANDIDACY ")\n"
+		       "election round 2: accepts server 3 as the leader: a quorum has settled on "
+		       "it (" RULE_FOLLOWING ")\n");
+	tear_down(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -531,6 +603,8 @@ int main(void)
 		cmocka_unit_test(a_newer_configuration_is_told_and_not_adopted),
 		cmocka_unit_test(a_configuration_that_cant_be_read_spoils_no_vote),
 		cmocka_unit_test(both_configurations_must_agree_while_one_is_proposed),
+		cmocka_unit_test(each_step_of_an_election_has_a_reason_and_a_rule),
+		cmocka_unit_test(a_server_says_why_it_withdraws_and_why_it_follows),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
