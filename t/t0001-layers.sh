@@ -62,6 +62,14 @@ driver_parts='impl limits metrics room history store repair wrong_tree past sasl
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
 server_parts='action queue connection limiting reply local lease ping touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
 
+# The consensus core's modules from the bottom up (replica/zab/zab_impl.h); none calls a later one.
+zab_parts='election_trace election_votes election_send formation candidacy election election_check
+	action lead quorum patience self dispute lineage strangers contacts claims reconfig storage
+	handover_obstacles view view_exchange leader_answers leader_links leader_sync heartbeat
+	leader_inform leader_feed large_txn suspect leader_catch_up digests delivery announce
+	slow_disk handover duplicate destination leader_broadcast leader_suspect leader_handshake
+	leader master learner_broadcast learner waiting health role memory status mutation zab'
+
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
@@ -73,7 +81,7 @@ impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtim
 	socket connect accept poll select sleep usleep nanosleep
 	log_say log_error log_warn log_info log_debug'
 
-export driver_parts server_parts layers libraries pure pure_headers impure_calls
+export driver_parts server_parts zab_parts layers libraries pure pure_headers impure_calls
 
 cat >rules.awk <<'EOF'
 function breach(sentence) {
@@ -277,6 +285,71 @@ test_expect_success 'a file in a folder that is no layer is a breach' '
 	check_layers new >breaches &&
 	test_grep "src/extra is no layer" breaches
 '
+
+# The modules of the core share one struct, and with it all headers, so its calls are checked.
+# Any mention of a function is a call: a callback hides nothing.
+cat >calls.awk <<'EOF'
+BEGIN {
+	for (i = split(ENVIRON["zab_parts"], parts); i > 0; i--)
+		place[parts[i] ".c"] = i
+}
+
+FNR == 1 && !(FILENAME in place) { print FILENAME " has no place among the modules" }
+/^[ \t]*(\/\*|\*[ \t\/]|#include)/ { next }
+
+/^[a-z]/ && !/^static/ && match($0, /[a-z_0-9]+\(/) {
+	owner[substr($0, RSTART, RLENGTH - 1)] = FILENAME
+}
+
+{
+	gsub(/"[^"]*"|\/\*.*|(\.|->|struct )[a-z_0-9]+/, "")
+	for (i = split($0, words, /[^A-Za-z_0-9]+/); i > 0; i--)
+		mentions[FILENAME, words[i]] = FNR
+}
+
+END {
+	for (key in mentions) {
+		split(key, pair, SUBSEP)
+		if (pair[2] in owner && place[owner[pair[2]]] > place[pair[1]])
+			print pair[1] ":" mentions[key] ": " pair[2] " is in the higher module " owner[pair[2]]
+	}
+}
+EOF
+calls=$PWD/calls.awk
+
+# check_calls DIR: prints each call of a higher module in that folder.
+check_calls () (
+	cd "$1" && awk -f "$calls" -- *.c
+)
+
+test_expect_success 'a module of the consensus core calls no higher one' '
+	check_calls "$srcdir/replica/zab" >breaches &&
+	test_cmp /dev/null breaches
+'
+
+test_expect_success 'such a call is found, also as a callback, and so is a new module' - <<\EOT
+	cp -R "$srcdir/replica/zab" zab &&
+	chmod -R u+w zab &&
+	printf '\tzab_settle(zab);\n' >>zab/leader.c &&
+	printf '\tcall_later(zab_tick, zab);\n' >>zab/action.c &&
+	printf '\tzab_log(zab);\n' | tee zab/new.c >>zab/role.c &&
+	check_calls zab >breaches &&
+	test_grep "leader.c:.* zab_settle is in the higher module role.c" breaches &&
+	test_grep "action.c:.* zab_tick is in the higher module zab.c" breaches &&
+	test_grep "new.c has no place" breaches &&
+	! grep "^role.c" breaches
+EOT
+
+# store.c derives the standing of stored data. All other code asks quorum/rights.h or standing.h.
+test_expect_success 'only the store compares a standing, when it opens its data' - <<\EOT
+	standing='ZAB_(MEMBER|EMPTY|ALONE|FORMING|COPY|DAMAGED)\b' &&
+	(
+		cd "$srcdir" &&
+		grep -rlE --include='*.[ch]' "([=!<>]=|[^-]>|<|case) $standing|$standing ([=!]=|[<>])" src fs replica
+	) >actual &&
+	echo replica/store/store.c >expected &&
+	test_cmp expected actual
+EOT
 
 # ---- Within one program, a name in a header means one thing. ----
 

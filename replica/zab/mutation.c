@@ -1,6 +1,7 @@
 /* Compiled for the simulators alone. */
 #include "replica/zab/mutation.h"
 
+#include "replica/zab/self.h"
 #include "replica/zab/zab_impl.h"
 
 /* Two votes of ours and none of another: a majority less one elects. */
@@ -30,7 +31,7 @@ void zab_set_mutation(struct zab *zab, enum zab_mutation mutation)
 	zab->election.mutation = mutation;
 	if (mutation == ZAB_MUTATION_MINORITY_ELECTION)
 		weaken_election(zab);
-	if (mutation == ZAB_MUTATION_DAMAGED_IS_MEMBER && zab->durable.standing == ZAB_DAMAGED)
+	if (mutation == ZAB_MUTATION_DAMAGED_IS_MEMBER && zab_traits(zab).is_given_up)
 		zab->durable.standing = ZAB_MEMBER;
 	if (mutation == ZAB_MUTATION_TORN_VOTES_AT_ONCE)
 		zab->has_torn_log = false;
