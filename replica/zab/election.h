@@ -65,7 +65,7 @@
  * Invariants (election_check):
  *  1. round grows only
  *  2. while LOOKING, received holds only votes of this round, of voters
- *  3. own zxid -1 (no vote, quorum/standing.h): it proposes nothing and joins only what servers
+ *  3. own zxid -1 (no vote, quorum/rights.h): it proposes nothing and joins only what servers
  *     that are FOLLOWING and LEADING agree on
  */
 enum {

@@ -32,7 +32,7 @@ const struct election_peer *election_find_rival(const struct election *election,
 /* Whether this server has no leader, and sid may belong to another ensemble. */
 bool election_doubts(const struct election *election, int64_t sid);
 
-/* Whether this server has no vote (quorum/standing.h), or not yet. */
+/* Whether this server has no vote (quorum/rights.h), or not yet. */
 bool election_is_voteless(const struct election *election);
 /* Whether this server looks for a leader, and has not decided yet. */
 bool election_is_searching(const struct election *election);

@@ -4,7 +4,7 @@
 #include "replica/zab/election.h"
 
 /*
- * When servers without a vote (quorum/standing.h) may vote: all voters are there, each
+ * When servers without a vote (quorum/rights.h) may vote: all voters are there, each
  * heard in this election and LOOKING, none is ZAB_DAMAGED, and either
  *
  *  - none of them belongs to an ensemble: new servers, a standalone's data and

@@ -6,8 +6,8 @@
 /* This server's own disk: what the core has asked it to store, and what it held at the start. */
 
 /*
- * These values change only when the disk has reported a write as durable. Votes, promises and
- * acknowledgments are made from them. The zxids are explained in zab.h.
+ * Votes, promises and acknowledgments are made from these values, so they advance only when the
+ * disk has reported a write as durable. The zxids are explained in zab.h.
  */
 struct durable_state {
 	enum zab_standing standing;

@@ -13,7 +13,7 @@
  *	                      ZAB_SAVE_TREE        asks for a SNAP       it is installed
  *
  * A suspect serves no client, sends no snapshot and acknowledges no proposal. But unlike a copy
- * (quorum/standing.h), it has the end of its log and has kept its promises. So it may help to elect
+ * (quorum/rights.h), it has the end of its log and has kept its promises. So it may help to elect
  * a member whose log is as long as its own, and two suspects of three do not end the ensemble.
  *
  * It withdraws in each election (zab/candidacy.h), and is elected only if nobody else is. Even

@@ -62,7 +62,7 @@
  *     committed or not.
  *  8. History has no gap, neither where it is kept nor where it is sent.
  *  9. A SNAP replaces tree and log as a whole, or not at all.
- * 10. Only a member's disk votes: not an empty one, not a copy (quorum/standing.h).
+ * 10. Only a member's disk votes: not an empty one, not a copy (quorum/rights.h).
  * 11. Data of another history is neither mixed with this one nor replaced by it (zab/strangers.h),
  *     if their identities differ (quorum/identity.h) or both have transactions of one epoch. A
  *     leader stays whatever the other has.
