@@ -381,19 +381,59 @@ static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxi
 	return error;
 }
 
-/* Not one of its segments is there; where the data is, that is how a dataLogDir ends. */
-static int look_for_log(const struct store_dir *dir, uint32_t generation, bool *ret_is_gone,
-			struct error *ret_error)
+/* ---- where the log is ---- */
+
+/* Without any segment beside the data, the likely cause is that dataLogDir was removed. */
+bool store_log_place_is_gone(const struct store_dir *dir, uint32_t generation)
 {
 	zxid_t *first_zxids = NULL;
+	struct error why;
 	size_t count = 0;
-	int error = 0;
+	int error;
 
-	if (!dir->lacks_log)
-		error = store_dir_list_logs(dir, generation, &first_zxids, &count, ret_error);
+	if (!store_dir_is_shared(dir))
+		return !disk_exists(dir->log);
+	error = store_dir_list_logs(dir, generation, &first_zxids, &count, &why);
 	free(first_zxids);
-	*ret_is_gone = dir->lacks_log || (count == 0 && dir->log_fd == dir->data_fd);
-	return error;
+	return !error && count == 0;
+}
+
+static bool ends_at_tree(const struct store_state_row *row, zxid_t tree_zxid)
+{
+	return row->log_ends && row->logged_zxid == tree_zxid;
+}
+
+bool store_log_place_is_elsewhere(const struct store_dir *dir, const struct store_state_row *row,
+				  zxid_t tree_zxid)
+{
+	struct store_dir beside = beside_data(dir);
+	char *spare = store_dir_new_log(dir, row->generation, "next");
+	bool has_trace = store_dir_has_log(dir, row->generation) || disk_exists(spare) ||
+			 store_position_find(dir, row) > row->logged_zxid ||
+			 store_position_of_copy(dir, row) != 0;
+	bool is_being_moved = has_segment(&beside, row) && !has_segment(dir, row);
+
+	free(spare);
+	return is_being_moved || (!has_trace && !ends_at_tree(row, tree_zxid));
+}
+
+int store_log_place_look(struct store_dir *dir, const struct store_state_row *row, zxid_t tree_zxid,
+			 bool *ret_is_needed, struct error *ret_error)
+{
+	int error = store_log_place_check_move(dir, row, ret_error);
+
+	if (error)
+		return error;
+	if (store_log_place_must_move(dir, row)) {
+		free(dir->log);
+		dir->log = mem_strdup(dir->data);
+	}
+	*ret_is_needed = row->segment_zxid == 0 ? disk_exists(dir->log) : has_segment(dir, row);
+	if (*ret_is_needed || row->segment_zxid == 0 || ends_at_tree(row, tree_zxid))
+		return 0;
+	return error_set(ret_error, -EBADMSG,
+			 "%s lacks the log segment that begins with zxid 0x%" PRIx64, dir->log,
+			 (uint64_t)row->segment_zxid);
 }
 
 int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
@@ -401,9 +441,8 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 			 struct error *ret_error)
 {
 	const struct store_state_row *row = &state->row;
-	bool ends_at_tree =
-		row->logged_zxid == tree_zxid && (row->log_ends || row->segment_zxid == 0);
-	bool is_gone;
+	bool is_needless = ends_at_tree(row, tree_zxid) ||
+			   (row->segment_zxid == 0 && row->logged_zxid == tree_zxid);
 	int error = 0;
 
 	*ret_place = STORE_LOG_IN_PLACE;
@@ -416,12 +455,11 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 	unmark_move(dir);
 	if (!dir->lacks_log && (row->segment_zxid == 0 || has_segment(dir, row)))
 		return 0;
-	error = look_for_log(dir, row->generation, &is_gone, ret_error);
-	if (!error && is_gone && ends_at_tree) {
+	if (is_needless && (dir->lacks_log || store_log_place_is_gone(dir, row->generation))) {
 		*ret_place = STORE_LOG_NOT_NEEDED;
 		return begin_anew(dir, state, tree_zxid, false, ret_error);
 	}
-	if (!error && dir->lacks_log)
+	if (dir->lacks_log)
 		return replace_lost(dir, state, tree_zxid, is_standalone, ret_place, ret_error);
-	return error;
+	return 0;
 }

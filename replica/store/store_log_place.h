@@ -27,6 +27,22 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 			 bool is_standalone, enum store_log_place *ret_place,
 			 struct error *ret_error);
 
+/*
+ * Find the log as a start would, but change no file. dir->log becomes the directory that has it.
+ * ret_is_needed is false if there is no log to read, and nothing is lost.
+ */
+int store_log_place_look(struct store_dir *dir, const struct store_state_row *row, zxid_t tree_zxid,
+			 bool *ret_is_needed, struct error *ret_error);
+
+/* Return whether the log's own directory is missing, or a shared one has no segment. */
+bool store_log_place_is_gone(const struct store_dir *dir, uint32_t generation);
+/*
+ * Return whether a log that fails to load is probably intact in another place: dataLogDir is wrong,
+ * or a volume is missing. row is as state.db has it, without store_position_apply.
+ */
+bool store_log_place_is_elsewhere(const struct store_dir *dir, const struct store_state_row *row,
+				  zxid_t tree_zxid);
+
 /* Return whether a start moves files from the data to a separate log directory. */
 bool store_log_place_must_move(const struct store_dir *dir, const struct store_state_row *row);
 /* Return -EBUSY if that move has begun, because each directory may have a part of the log. */

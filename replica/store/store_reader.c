@@ -67,48 +67,13 @@ static int open_segment(struct store_reader *reader, zxid_t first_zxid, struct e
 	return error;
 }
 
-static bool has_newest_segment(const struct store_dir *dir, const struct store_state_row *state)
-{
-	char *path = store_dir_log(dir, state->generation, state->segment_zxid);
-	bool is_there = disk_exists(path);
-
-	free(path);
-	return is_there;
-}
-
-/* Finds the log where a starting server would (store_log_place.h). */
-static int find_log(struct store_reader *reader, bool *ret_is_needed, struct error *ret_error)
-{
-	const struct store_state_row *state = &reader->state;
-	int error = store_log_place_check_move(&reader->dir, state, ret_error);
-
-	*ret_is_needed = true;
-	if (error)
-		return error;
-	if (store_log_place_must_move(&reader->dir, state)) {
-		free(reader->dir.log);
-		reader->dir.log = mem_strdup(reader->dir.data);
-	}
-	if (state->segment_zxid == 0) {
-		*ret_is_needed = disk_exists(reader->dir.log);
-	} else if (has_newest_segment(&reader->dir, state)) {
-		return 0;
-	} else if (state->log_ends && state->logged_zxid == reader->tree.head.zxid) {
-		*ret_is_needed = false;
-	} else {
-		return error_set(ret_error, -EBADMSG,
-				 "%s lacks the log segment that begins with zxid 0x%" PRIx64,
-				 reader->dir.log, (uint64_t)state->segment_zxid);
-	}
-	return 0;
-}
-
 static int open_logs(struct store_reader *reader, struct error *ret_error)
 {
 	zxid_t *first_zxids = NULL;
 	size_t count = 0;
 	bool is_needed;
-	int error = find_log(reader, &is_needed, ret_error);
+	int error = store_log_place_look(&reader->dir, &reader->state, reader->tree.head.zxid,
+					 &is_needed, ret_error);
 
 	/* The position is read before the log, which a running server only extends. */
 	reader->logged_zxid = store_position_find(&reader->dir, &reader->state);
@@ -371,22 +336,6 @@ static int check_state(const struct store_reader *reader, struct error *ret_erro
 	return error;
 }
 
-/* This is the rule of store_log_place_find. */
-static bool is_log_gone(const struct store_reader *reader)
-{
-	zxid_t *first_zxids = NULL;
-	struct error why;
-	size_t count = 0;
-
-	if (strcmp(reader->dir.log, reader->dir.data) != 0)
-		return !disk_exists(reader->dir.log);
-	/* The reader has already opened files in that directory. */
-	(void)store_dir_list_logs(&reader->dir, reader->state.generation, &first_zxids, &count,
-				  &why);
-	free(first_zxids);
-	return count == 0;
-}
-
 int store_reader_check_like_start(struct store_reader *reader, size_t history_size_max,
 				  struct error *ret_error)
 {
@@ -395,7 +344,8 @@ int store_reader_check_like_start(struct store_reader *reader, size_t history_si
 
 	/* In these cases, a start changes the log before it reads it. */
 	if (error || reader->skips_log || state->segment_zxid == 0 ||
-	    state->truncate_zxid != STORE_TRUNCATE_NONE || is_log_gone(reader))
+	    state->truncate_zxid != STORE_TRUNCATE_NONE ||
+	    store_log_place_is_gone(&reader->dir, state->generation))
 		return error;
 	return store_recover_check(&reader->dir, state, reader->tree.head.zxid, history_size_max,
 				   ret_error);

@@ -179,25 +179,6 @@ static int check_needed_log(struct triage *triage)
 	return error;
 }
 
-/* Without any trace of the log, the likely cause is a wrong dataLogDir or a missing volume. */
-static bool is_log_elsewhere(const struct triage *triage, const struct store_state_row *stored)
-{
-	const struct store_dir beside = {.log = triage->dir->data};
-	char *old_place = store_dir_log(&beside, stored->generation, stored->segment_zxid);
-	char *new_place = store_dir_log(triage->dir, stored->generation, stored->segment_zxid);
-	char *spare = store_dir_new_log(triage->dir, stored->generation, "next");
-	bool has_trace = triage->segment_count > 0 || disk_exists(spare) ||
-			 triage->state.logged_zxid > stored->logged_zxid ||
-			 store_position_of_copy(triage->dir, stored) != 0;
-	bool is_needed = !stored->log_ends || stored->logged_zxid != triage->tree_zxid;
-	bool is_being_moved = disk_exists(old_place) && !disk_exists(new_place);
-
-	free(new_place);
-	free(old_place);
-	free(spare);
-	return is_being_moved || (!has_trace && is_needed);
-}
-
 /* An error means that there is no verdict. */
 static int examine(struct triage *triage)
 {
@@ -214,7 +195,7 @@ static int examine(struct triage *triage)
 		error = check_log(triage, 0, triage->tree_zxid, triage->why);
 		if (error != -EBADMSG)
 			return error;
-		if (is_log_elsewhere(triage, &stored))
+		if (store_log_place_is_elsewhere(triage->dir, &stored, triage->tree_zxid))
 			return error_set(triage->why, error, "%s: check dataLogDir",
 					 triage->why->text);
 		error = check_needed_log(triage);

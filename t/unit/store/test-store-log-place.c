@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "replica/store/store_reader.h"
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/store/store-fixture.h"
@@ -265,6 +266,30 @@ static void test_a_log_directory_that_lacks_a_segment_is_refused(void **state)
 	free(dir);
 }
 
+static void test_a_check_agrees_with_a_start_if_both_directories_are_one(void **state)
+{
+	struct rig *rig = *state;
+	char *data = store_file(rig, ""), *alias = store_file(rig, ".");
+	struct store_reader reader;
+
+	change_log_dir(rig);
+	make_store(rig, 30, 30);
+	rig_close(rig);
+	assert_int_equal(store_reader_open(&reader,
+					   &(struct store_files){.data = data, .log = alias},
+					   &rig->why),
+			 0);
+	assert_int_equal(store_reader_check_like_start(&reader, SIZE_MAX, &rig->why), 0);
+	store_reader_close(&reader);
+	rig_remove_dir(rig->log_dir);
+	free(rig->log_dir);
+	rig->log_dir = mem_printf("%s/.", rig->data_dir);
+	store_must_open(rig);
+	assert_int_equal(place(rig), STORE_LOG_NOT_NEEDED);
+	free(alias);
+	free(data);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, store_setup, store_teardown)
@@ -278,6 +303,7 @@ int main(void)
 		cmocka_unit_test(test_a_move_that_was_begun_is_finished),
 		TEST(test_a_log_directory_that_is_not_used_any_more_is_not_missed),
 		TEST(test_a_log_directory_that_lacks_a_segment_is_refused),
+		TEST(test_a_check_agrees_with_a_start_if_both_directories_are_one),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
