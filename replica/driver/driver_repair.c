@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <string.h>
 #include <sys/eventfd.h>
 #include <sys/statvfs.h>
 
@@ -14,7 +13,6 @@
 enum {
 	LOOK_INTERVAL_MS = 200,
 	RETRY_MS = 60000,
-	DAY_MS = 24 * 3600 * 1000,
 	SLICE_SIZE = 1 << 20,
 	/* A row needs about this much besides its path and value. */
 	ROW_SIZE = 96,
@@ -23,13 +21,7 @@ enum {
 
 size_t driver_count_recent_repairs(const struct driver *driver)
 {
-	const struct driver_repair *repair = driver->repair;
-	size_t count = 0;
-
-	while (count < STORE_REPAIRS_MAX && count < repair->count &&
-	       loop_now_ms(driver->loop) - repair->ended_ms[count] < DAY_MS)
-		count++;
-	return count;
+	return store_repair_times_count_recent(&driver->repair->times, loop_now_ms(driver->loop));
 }
 
 /* ---- the beginning ---- */
@@ -202,13 +194,10 @@ static void note_success(struct driver *driver)
 {
 	struct driver_repair *repair = driver->repair;
 
-	memmove(repair->ended_ms + 1, repair->ended_ms,
-		sizeof(repair->ended_ms) - sizeof(repair->ended_ms[0]));
-	repair->ended_ms[0] = loop_now_ms(driver->loop);
-	repair->count++;
+	store_repair_times_add(&repair->times, loop_now_ms(driver->loop));
 	log_warn("store",
 		 "the damaged data was repaired in %" PRId64 " ms; check the health of the disk",
-		 repair->ended_ms[0] - repair->began_ms);
+		 loop_now_ms(driver->loop) - repair->began_ms);
 }
 
 static void watch_for_leaders_data(struct driver *driver)

@@ -17,8 +17,7 @@ struct driver_repair {
 	bool awaits_leader;   /* The member has given up its data (store_quarantine.h). */
 	bool has_begun_at_stop;
 	bool has_logged_obstacle;
-	uint64_t count;
-	msec_t ended_ms[STORE_REPAIRS_MAX]; /* These are the last repairs, the newest first. */
+	struct store_repair_times times; /* Repairs have ended at these times of the loop. */
 };
 
 /* Call this once in a turn, before driver_write_tree. */

@@ -12,60 +12,59 @@
 #include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"
+#include "src/base/number.h"
 
-enum { DAY_S = 24 * 3600, TIMES_SIZE_MAX = 4096 };
+enum { TIMES_SIZE_MAX = 4096 };
 
 /* ---- the limit ---- */
 
-/* Append the times of the last 24 hours to lines, and return their number. */
-static int read_times(const struct store_dir *dir, struct buf *lines)
+/* The file has whole seconds. */
+static msec_t now_in_whole_seconds_ms(void)
+{
+	return msec_wall() / 1000 * 1000;
+}
+
+/* A line that is missing or is no number counts as 1970. */
+static struct store_repair_times read_times(const struct store_dir *dir)
 {
 	char *path = mem_printf("%s/repairs", dir->data);
-	int64_t now_s = msec_wall() / 1000;
+	struct store_repair_times times = {0};
 	char *text = NULL;
-	int count = 0;
 	size_t size;
 
 	(void)disk_read_file(path, TIMES_SIZE_MAX, &text, &size); /* The file is usually missing. */
-	for (char *at = text; at && count < STORE_REPAIRS_MAX;) {
-		int64_t time_s = strtoll(at, &at, 10);
-
-		if (time_s <= now_s - DAY_S || time_s >= now_s + DAY_S)
-			break;
-		buf_printf(lines, "%" PRId64 "\n", time_s);
-		count++;
-	}
+	for (char *at = text; at && times.count < STORE_REPAIRS_MAX; times.count++)
+		times.last_ms[times.count] =
+			1000 * number_min(number_max(strtoll(at, &at, 10), 0), INT64_MAX / 1000);
 	free(text);
 	free(path);
-	return count;
+	return times;
 }
 
 int store_quarantine_check_limit(const struct store_dir *dir, struct error *ret_error)
 {
-	struct buf lines;
-	int count;
+	struct store_repair_times times = read_times(dir);
 
-	buf_init(&lines, TIMES_SIZE_MAX);
-	count = read_times(dir, &lines);
-	buf_release(&lines);
-	if (count < STORE_REPAIRS_MAX)
+	if (store_repair_times_count_recent(&times, now_in_whole_seconds_ms()) < STORE_REPAIRS_MAX)
 		return 0;
 	return error_set(ret_error, -EBADMSG,
 			 "this server has already replaced damaged data %d times in 24 hours: "
 			 "replace the disk",
-			 count);
+			 STORE_REPAIRS_MAX);
 }
 
-/* The newest time comes first. */
 static int add_time(const struct store_dir *dir, struct error *ret_error)
 {
 	char *path = mem_printf("%s/repairs", dir->data);
+	struct store_repair_times times = read_times(dir);
+	msec_t now_ms = now_in_whole_seconds_ms();
 	struct buf lines;
 	int error;
 
+	store_repair_times_add(&times, now_ms);
 	buf_init(&lines, TIMES_SIZE_MAX);
-	buf_printf(&lines, "%" PRId64 "\n", msec_wall() / 1000);
-	(void)read_times(dir, &lines); /* The limit was checked. */
+	for (size_t i = 0; i < store_repair_times_count_recent(&times, now_ms); i++)
+		buf_printf(&lines, "%" PRId64 "\n", times.last_ms[i] / 1000);
 	buf_append(&lines, "", 1);
 	error = data_dir_write_file(path, (const char *)lines.data);
 	if (error)

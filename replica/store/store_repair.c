@@ -2,6 +2,7 @@
 #include "replica/store/store_repair.h"
 
 #include <errno.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "replica/store/store_work.h"
@@ -10,6 +11,7 @@
 enum { SYNC_SIZE = 16 << 20 };
 /* The transactions that are written again must leave space for appends in the queue. */
 enum { TAIL_SIZE_MAX = STORE_QUEUE_SIZE_MAX / 4 };
+enum { DAY_MS = 24 * 3600 * 1000 };
 
 enum store_repair_phase store_repair_phase(const struct store *store)
 {
@@ -156,4 +158,23 @@ void store_repair_abort(struct store *store)
 	store_lock(store);
 	store_add_void(store, store->repair.generation, 0);
 	store_unlock(store);
+}
+
+/* ---- the limit ---- */
+
+void store_repair_times_add(struct store_repair_times *times, msec_t now_ms)
+{
+	memmove(times->last_ms + 1, times->last_ms, sizeof(times->last_ms) - sizeof(msec_t));
+	times->last_ms[0] = now_ms;
+	times->count++;
+}
+
+size_t store_repair_times_count_recent(const struct store_repair_times *times, msec_t now_ms)
+{
+	size_t count = 0;
+
+	while (count < STORE_REPAIRS_MAX && count < times->count &&
+	       times->last_ms[count] > now_ms - DAY_MS && times->last_ms[count] < now_ms + DAY_MS)
+		count++;
+	return count;
 }

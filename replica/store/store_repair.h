@@ -3,6 +3,7 @@
 
 #include "replica/quorum/history.h"
 #include "replica/store/store.h"
+#include "src/base/msec.h"
 
 /*
  * A repair replaces all databases with a new generation that is written from memory. It reads none
@@ -50,5 +51,15 @@ void store_repair_abort(struct store *store);
 
 /* A disk that needs more repairs than this in a day does not keep what is written to it. */
 enum { STORE_REPAIRS_MAX = 3 };
+
+/* The repairs of one kind: those from memory, or those by a leader (store_quarantine.h). */
+struct store_repair_times {
+	uint64_t count;
+	msec_t last_ms[STORE_REPAIRS_MAX]; /* the newest first, on the owner's clock */
+};
+
+void store_repair_times_add(struct store_repair_times *times, msec_t now_ms);
+/* Count those within 24 hours of now, up to the limit. The clock may have been set back. */
+size_t store_repair_times_count_recent(const struct store_repair_times *times, msec_t now_ms);
 
 #endif
