@@ -25,6 +25,8 @@ environment_units = STORE_EVERY=16 SNAP_STEPS=12
 
 # scripts/coverage and scripts/conditions run these programs, and the simulators.
 suite_fast = $(filter t/unit/zab/% t/unit/server/% t/sim/scenario/%,$(test_programs))
+# They run these for replica/store and replica/sqlite.
+suite_store = $(filter t/unit/store/% t/sim/store/%,$(test_programs))
 
 # These scripts compile, so they run apart from the others.
 suite_package = $(call tests_where,level == "package")

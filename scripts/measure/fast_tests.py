@@ -1,4 +1,4 @@
-"""Builds and runs the fast tests of replica/zab and replica/server, in a copy of the source.
+"""Builds and runs the fast tests of the server or of the store, in a copy of the source.
 
 The copy lets a tool change files, and lets the developer go on editing while the tool runs.
 """
@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 from typing import NamedTuple
 
@@ -21,6 +22,12 @@ SIMULATIONS = [
                            ("replicasim --story failovers", 200)]
     for seed in range(1, count, 10)
 ]
+
+# The suite "store" of t/suites.mk tests these folders, and "fast" with the simulations all others.
+STORE_FOLDERS = {"replica/sqlite", "replica/store"}
+
+# A test that aborts leaves its files, so each run gets a directory there.
+SCRATCH = os.environ.get("TMPDIR", "/dev/shm" if os.access("/dev/shm", os.W_OK) else None)
 
 MEMORY_MAX = 4 << 30
 WALL_SECONDS_MAX = 3600
@@ -83,26 +90,32 @@ class Build:
             sys.exit(f"{done.stderr}{command[0]} has failed in {self.path}")
         return done.stdout
 
-    def make_tests(self, jobs: int, *settings: str) -> list[str]:
-        """Builds with these arguments of configure, and returns the commands of the tests."""
+    def make_tests(self, folders: set[str], jobs: int, *settings: str) -> list[str]:
+        """Builds with these arguments of configure, and returns the commands that test folders."""
         say(f"building in {self.path}")
         if not (self.path / "Makefile").exists():
             self.call("autoreconf", "-fi", "source")
             self.call("source/configure", "--enable-developer", "--disable-werror",
                       "--disable-hardening", *settings)
         self.call("make", "Makefile")
-        tests = self.call("make", "-s", "suite-list", "SUITE=fast").split() + SIMULATIONS
+        tests = []
+        if folders & STORE_FOLDERS:
+            tests += self.call("make", "-s", "suite-list", "SUITE=store").split()
+        if folders - STORE_FOLDERS:
+            tests += self.call("make", "-s", "suite-list", "SUITE=fast").split() + SIMULATIONS
         self.call("make", f"-j{jobs}", *sorted({test.split()[0] for test in tests}))
         return tests
 
     def run(self, test: str, cpu_seconds_max: int = 600, **variables: str) -> Outcome:
         """Runs a test until its first failure."""
-        process = subprocess.Popen(
-            ["timeout", "--foreground", str(WALL_SECONDS_MAX), "prlimit", "--core=0",
-             f"--cpu={cpu_seconds_max}:", f"--as={MEMORY_MAX}", *test.split()],
-            cwd=self.path, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-            env=dict(os.environ, srcdir=str(self.source), CMOCKA_TEST_ABORT="1", **variables))
-        _, status, usage = os.wait4(process.pid, 0)
+        with tempfile.TemporaryDirectory(dir=SCRATCH) as scratch:
+            process = subprocess.Popen(
+                ["timeout", "--foreground", str(WALL_SECONDS_MAX), "prlimit", "--core=0",
+                 f"--cpu={cpu_seconds_max}:", f"--as={MEMORY_MAX}", *test.split()],
+                cwd=self.path, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                env=dict(os.environ, srcdir=str(self.source), TMPDIR=scratch,
+                         CMOCKA_TEST_ABORT="1", STORE_EVERY="16", **variables))
+            _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
         return Outcome(process.returncode, usage.ru_utime + usage.ru_stime)
 
