@@ -25,7 +25,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/msec.h \
 	%D%/mutation.h \
 	%D%/needs.c %D%/needs.h \
-	%D%/number.h \
+	%D%/number.c %D%/number.h \
 	%D%/prng.c %D%/prng.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/siphash.c %D%/siphash.h \

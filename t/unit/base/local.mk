@@ -2,6 +2,7 @@
 unit_tests += \
 	%D%/test-base \
 	%D%/test-log-file \
+	%D%/test-number \
 	%D%/test-properties \
 	%D%/test-slab \
 	%D%/test-spool
