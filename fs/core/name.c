@@ -24,6 +24,7 @@
 #include "fs/core/stored_name.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/opcode.h"
 
 enum { SHA1_SIZE = 20, SHA1_HEX_SIZE = 2 * SHA1_SIZE };
@@ -225,7 +226,7 @@ void name_show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1
 static enum name_meaning parse_special(const char *shown, struct create_mode *ret_mode)
 {
 	struct create_mode mode = {0};
-	unsigned long long seconds;
+	int64_t seconds;
 
 	if (strcmp(shown, ".data") == 0)
 		return NAME_DATA;
@@ -238,11 +239,10 @@ static enum name_meaning parse_special(const char *shown, struct create_mode *re
 	} else if (strcmp(shown, ".container") == 0) {
 		mode.container = true;
 	} else if (is_ttl(shown, strlen(shown))) {
-		/* A number out of range gives ULLONG_MAX. */
-		seconds = strtoull(shown + sizeof(ttl_prefix) - 1, NULL, 10);
-		if (seconds == 0 || seconds > TTL_SECONDS_MAX)
+		if (!number_parse(shown + strlen(ttl_prefix), NUMBER_DIGITS, 1, TTL_SECONDS_MAX,
+				  &seconds))
 			return NAME_INVALID;
-		mode.ttl_ms = (int64_t)seconds * 1000;
+		mode.ttl_ms = seconds * 1000;
 	} else {
 		return NAME_INVALID; /* "." and ".." are the kernel's */
 	}
@@ -342,18 +342,17 @@ void name_mode_format(const struct create_mode *mode, char ret_text[64])
 }
 
 /* "%010d" of a counter that wraps to negative numbers, up to the end of the name. */
-static bool parse_number(const char *text, size_t size, int32_t *ret_number)
+static bool parse_sequence(const char *text, size_t size, int32_t *ret_number)
 {
 	enum { DIGITS_MIN = 10, DIGITS_MAX = 10 };
 	bool negative = size > 0 && *text == '-';
 	size_t digits = size - negative;
-	int64_t number = 0;
+	int64_t number;
 
 	if (size < DIGITS_MIN || digits > DIGITS_MAX ||
-	    count_digits(text + negative, digits) != digits)
+	    !number_parse_bytes(bytes_of(text + negative, digits), NUMBER_DIGITS, 0, INT64_MAX,
+				&number))
 		return false;
-	for (size_t i = 0; i < digits; i++)
-		number = number * 10 + (text[negative + i] - '0');
 	*ret_number = (int32_t)(negative ? -number : number);
 	return true;
 }
@@ -373,7 +372,7 @@ bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed)
 		if (size < prefix_size || memcmp(text + UUID_SIZE, marks[i], strlen(marks[i])) != 0)
 			continue;
 		ret_parsed->exclusive = i == 0;
-		return parse_number(text + prefix_size, size - prefix_size, &ret_parsed->number);
+		return parse_sequence(text + prefix_size, size - prefix_size, &ret_parsed->number);
 	}
 	return false;
 }

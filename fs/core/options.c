@@ -121,21 +121,6 @@ static bool is_listed(const char *const *names, size_t count, const char *name)
 	return false;
 }
 
-static bool parse_number(const char *text, int base, unsigned long max, unsigned long *ret_number)
-{
-	char *end;
-	unsigned long number;
-
-	if (!text || *text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	number = strtoul(text, &end, base);
-	if (errno || *end || number > max)
-		return false;
-	*ret_number = number;
-	return true;
-}
-
 /* Seconds, with decimals, as milliseconds: "10", "2.5". */
 static bool parse_seconds(const char *text, int32_t *ret_ms)
 {
@@ -174,13 +159,14 @@ static bool set_commit(struct fs_options *options, const char *value)
 
 static bool set_stale(struct fs_options *options, const char *value)
 {
-	unsigned long seconds;
+	int64_t seconds;
 	int32_t ms;
 
 	if (!value)
 		options->stale_ms = FS_STALE_UNLIMITED;
-	else if (parse_number(value, 10, INT32_MAX, &seconds)) /* it may be more than a day */
-		options->stale_ms = (int64_t)seconds * 1000;
+	else if (number_parse(value, NUMBER_DIGITS, 0, INT32_MAX,
+			      &seconds)) /* it may be more than a day */
+		options->stale_ms = seconds * 1000;
 	else if (parse_seconds(value, &ms))
 		options->stale_ms = ms;
 	else
@@ -208,11 +194,11 @@ static bool set_acl(struct fs_options *options, const char *value)
 static bool set_uid(struct fs_options *options, const char *value)
 {
 	const struct passwd *user = value ? getpwnam(value) : NULL;
-	unsigned long number;
+	int64_t number;
 
 	if (user)
 		options->uid = user->pw_uid;
-	else if (parse_number(value, 10, UINT32_MAX - 1, &number))
+	else if (number_parse(value, NUMBER_DIGITS, 0, UINT32_MAX - 1, &number))
 		options->uid = (uid_t)number;
 	else
 		return false;
@@ -222,11 +208,11 @@ static bool set_uid(struct fs_options *options, const char *value)
 static bool set_gid(struct fs_options *options, const char *value)
 {
 	const struct group *group = value ? getgrnam(value) : NULL;
-	unsigned long number;
+	int64_t number;
 
 	if (group)
 		options->gid = group->gr_gid;
-	else if (parse_number(value, 10, UINT32_MAX - 1, &number))
+	else if (number_parse(value, NUMBER_DIGITS, 0, UINT32_MAX - 1, &number))
 		options->gid = (gid_t)number;
 	else
 		return false;
@@ -235,9 +221,9 @@ static bool set_gid(struct fs_options *options, const char *value)
 
 static bool set_mode(const char *value, mode_t *ret_mode)
 {
-	unsigned long number;
+	int64_t number;
 
-	if (!parse_number(value, 8, 0777, &number))
+	if (!number_parse(value, NUMBER_OCTAL, 0, 0777, &number))
 		return false;
 	*ret_mode = (mode_t)number;
 	return true;
@@ -258,11 +244,11 @@ enum { JUTE_MAXBUFFER_MIN = 1024, JUTE_MAXBUFFER_MAX = 1 << 30 };
 
 static bool set_jute_maxbuffer(struct fs_options *options, const char *value)
 {
-	unsigned long number;
+	int64_t number;
 
-	if (!parse_number(value, 10, JUTE_MAXBUFFER_MAX, &number) || number < JUTE_MAXBUFFER_MIN)
+	if (!number_parse(value, NUMBER_DIGITS, JUTE_MAXBUFFER_MIN, JUTE_MAXBUFFER_MAX, &number))
 		return false;
-	options->jute_maxbuffer = number;
+	options->jute_maxbuffer = (size_t)number;
 	return true;
 }
 

@@ -1,13 +1,12 @@
 /* Commands about the server itself. */
-#include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "replica/admin/commands.h"
 #include "replica/quorum/quorum_server.h"
+#include "src/base/number.h"
 
 void command_ruok(struct command_call *call)
 {
@@ -65,12 +64,9 @@ void command_get_trace_mask(struct command_call *call)
 void command_set_trace_mask(struct command_call *call)
 {
 	const char *text = admin_argument(call->request, "traceMask");
-	char *end = NULL;
-	long long mask;
+	int64_t mask;
 
-	errno = 0;
-	mask = text ? strtoll(text, &end, 10) : 0;
-	if (text && *text && !*end && errno == 0) {
+	if (number_parse(text, NUMBER_SPACE | NUMBER_SIGN, INT64_MIN, INT64_MAX, &mask)) {
 		*call->view->trace_mask = mask;
 		command_get_trace_mask(call);
 		return;

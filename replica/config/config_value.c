@@ -10,6 +10,7 @@
 #include "replica/config/configuration_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/text.h"
 
 enum { UNKNOWN_KEYS_SIZE_MAX = 512 };
@@ -47,13 +48,10 @@ static bool is_exactly_among(const char *words, const char *value)
 /* Long.parseLong for a key; Long.decode, which knows 0x, for a system property. */
 static bool parse_long(const char *text, bool is_system, int64_t *ret_number)
 {
-	char *end;
+	unsigned syntax = NUMBER_SPACE | NUMBER_SIGN | (is_system ? NUMBER_ANY_BASE : 0);
 
-	if (!*text || strspn(text, " \t") > 0)
-		return false;
-	errno = 0;
-	*ret_number = strtoll(text, &end, is_system ? 0 : 10);
-	return errno == 0 && !*end;
+	return strspn(text, " \t") == 0 &&
+	       number_parse(text, syntax, INT64_MIN, INT64_MAX, ret_number);
 }
 
 static bool parse_number(const char *text, bool is_system, int *ret_number)
@@ -68,13 +66,7 @@ static bool parse_number(const char *text, bool is_system, int *ret_number)
 
 bool config_parse_id(const char *text, int64_t *ret_id)
 {
-	char *end;
-
-	if (!*text || strspn(text, "0123456789") != strlen(text))
-		return false;
-	errno = 0;
-	*ret_id = strtoll(text, &end, 10);
-	return errno == 0;
+	return number_parse(text, NUMBER_DIGITS, 0, INT64_MAX, ret_id);
 }
 
 /* ---- booleans ---- */

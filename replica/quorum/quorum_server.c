@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/text.h"
 
 enum { PARTS_MAX = 5, PORT_MAX = 65535 };
@@ -45,14 +46,9 @@ static size_t split_at_colons(char *text, char *parts[PARTS_MAX])
 
 static bool parse_port(const char *text, int *ret_port)
 {
-	char *end;
-	long port;
+	int64_t port;
 
-	if (*text < '0' || *text > '9')
-		return false;
-	errno = 0;
-	port = strtol(text, &end, 10);
-	if (errno != 0 || *end || port > PORT_MAX)
+	if (!number_parse(text, NUMBER_DIGITS, 0, PORT_MAX, &port))
 		return false;
 	*ret_port = (int)port;
 	return true;

@@ -1,6 +1,5 @@
 #include "replica/server/reconfig.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +7,7 @@
 #include "replica/quorum/members.h"
 #include "replica/quorum/quorum_server.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/text.h"
 
 enum { REASON_SIZE_MAX = 240, EXTENDED_SID_MAX = 254 };
@@ -29,11 +29,8 @@ static char *next_word(char **at)
 
 static bool read_sid(const char *text, int64_t *ret_sid)
 {
-	char *end;
-
-	errno = 0;
-	*ret_sid = strtoll(text, &end, 10);
-	return errno == 0 && end != text && !*end && !strchr(BLANKS, *text);
+	return !strchr(BLANKS, *text) &&
+	       number_parse(text, NUMBER_SPACE | NUMBER_SIGN, INT64_MIN, INT64_MAX, ret_sid);
 }
 
 /* ---- the servers of the next configuration ---- */

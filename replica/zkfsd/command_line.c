@@ -12,6 +12,7 @@
 #include "replica/data/restore.h"
 #include "src/base/inherited.h"
 #include "src/base/mistyped.h"
+#include "src/base/number.h"
 #include "src/base/workdir.h"
 #include "src/io/loop.h"
 
@@ -111,10 +112,10 @@ static const struct option known_options[] = {
 /* An open descriptor. */
 static bool parse_fd(const char *text, int *ret_fd)
 {
-	char *end;
-	long fd = strtol(text, &end, 10);
+	int64_t fd;
 
-	if (!*text || *end || fd < 0 || fd > INT_MAX || fcntl((int)fd, F_GETFD) < 0)
+	if (!number_parse(text, NUMBER_SPACE | NUMBER_SIGN, 0, INT_MAX, &fd) ||
+	    fcntl((int)fd, F_GETFD) < 0)
 		return false;
 	inherited_keep((int)fd);
 	*ret_fd = (int)fd;
@@ -129,13 +130,9 @@ static bool is_tcp_socket(int fd)
 /* Decimal, or hexadecimal after 0x, as zxids are printed. */
 static bool parse_epoch(const char *text, int64_t *ret_epoch)
 {
-	char *end;
-	long long epoch = strtoll(text, &end, strncmp(text, "0x", 2) == 0 ? 16 : 10);
+	unsigned syntax = strncmp(text, "0x", 2) == 0 ? NUMBER_HEX : NUMBER_SPACE | NUMBER_SIGN;
 
-	if (*end || epoch < 1 || epoch > RESTORE_EPOCH_MAX)
-		return false;
-	*ret_epoch = epoch;
-	return true;
+	return number_parse(text, syntax, 1, RESTORE_EPOCH_MAX, ret_epoch);
 }
 
 static int require(bool is_met, const char *rule, struct error *ret_error)

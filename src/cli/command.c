@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "src/base/mistyped.h"
+#include "src/base/number.h"
 #include "src/cli/input.h"
 #include "src/cli/members.h"
 #include "src/cli/past.h"
@@ -393,27 +394,11 @@ int command_read_input(struct shell *shell, struct buf *ret_input)
 	return SHELL_OK;
 }
 
-bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number)
-{
-	char *end;
-	long long number;
-
-	/* strtoll takes blanks before it. */
-	if (!strchr("+-0123456789", *text) || !*text)
-		return false;
-	errno = 0;
-	number = strtoll(text, &end, 10);
-	if (errno || *end || end == text || number < min || number > max)
-		return false;
-	*ret_number = number;
-	return true;
-}
-
 bool command_version_option(struct shell *shell, const char *text, int32_t *ret_version)
 {
 	int64_t version = -1;
 
-	if (text && !command_number(text, INT32_MIN, INT32_MAX, &version)) {
+	if (text && !number_parse(text, NUMBER_SIGN, INT32_MIN, INT32_MAX, &version)) {
 		(void)shell_fail(shell, "%s is not a valid version: it must be a whole number",
 				 text);
 		return false;

@@ -72,9 +72,6 @@ int command_fail_usage(struct shell *shell, const struct command *command);
 /* All of standard input, unless commands come from there. Release the buffer in any case. */
 int command_read_input(struct shell *shell, struct buf *ret_input);
 
-/* A whole number, perhaps with a sign, from min on; false: it is none, or too large for max. */
-bool command_number(const char *text, int64_t min, int64_t max, int64_t *ret_number);
-
 /*
  * The version in that option, or -1 (any). False, once it was said what is wrong.
  */

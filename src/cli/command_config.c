@@ -1,11 +1,11 @@
 /* The commands on who the ensemble's members are. */
 #include <ctype.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "src/base/disk.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/properties.h"
 #include "src/cli/command.h"
 #include "src/cli/voters.h"
@@ -167,7 +167,6 @@ static int read_change(struct shell *shell, const struct arguments *arguments,
 	const char *version = arguments_value(arguments, "v");
 	bool is_incremental =
 		arguments_have(arguments, "add") || arguments_have(arguments, "remove");
-	char *end = NULL;
 
 	if (!file && !members && !is_incremental)
 		return shell_fail(shell, "%s",
@@ -175,10 +174,8 @@ static int read_change(struct shell *shell, const struct arguments *arguments,
 				  "serverID=host:port1:port2;port3[,...]*]] | [-add "
 				  "serverId=host:port1:port2;port3[,...]]* [-remove "
 				  "serverId[,...]*]");
-	errno = 0;
-	if (version)
-		change->version = strtoll(version, &end, 16);
-	if (version && (!*version || *end || errno))
+	if (version && !number_parse(version, NUMBER_SPACE | NUMBER_SIGN | NUMBER_HEX, INT64_MIN,
+				     INT64_MAX, &change->version))
 		return shell_fail(shell, "-v must be followed by a long (configuration version)");
 	if ((file || members) && is_incremental)
 		return shell_fail(shell,

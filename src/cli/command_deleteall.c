@@ -431,7 +431,7 @@ int command_deleteall(struct shell *shell, const struct arguments *arguments)
 	char *whole;
 	int status;
 
-	if (count_text && !command_number(count_text, INT32_MIN, INT32_MAX, &count_max))
+	if (count_text && !number_parse(count_text, NUMBER_SIGN, INT32_MIN, INT32_MAX, &count_max))
 		return shell_fail(shell, "-b argument must be an int value");
 	if (shell_require_znode(shell, path, false, session_ask_with_offer) != SHELL_OK)
 		return SHELL_FAILED;

@@ -1,4 +1,5 @@
 /* The commands about the ensemble as a whole: status and handover. */
+#include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/client/ensemble_survey.h"
 #include "src/zk/code.h"
@@ -211,7 +212,8 @@ int command_handover(struct shell *shell, const struct arguments *arguments)
 	struct ensemble_result result;
 	int status;
 
-	if (arguments->count > 0 && !command_number(arguments->operands[0], 0, INT64_MAX, &target))
+	if (arguments->count > 0 &&
+	    !number_parse(arguments->operands[0], NUMBER_SIGN, 0, INT64_MAX, &target))
 		return shell_fail(shell, "handover: %s is not a server ID", arguments->operands[0]);
 	if (!session_wait_connected(shell->session, shell->settings->timeout_ms, false))
 		return shell_fail(shell, "handover: no server accepts a session: %s",

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "src/base/number.h"
 #include "src/base/text.h"
 #include "src/cli/command.h"
 #include "src/cli/diff.h"
@@ -267,7 +268,7 @@ int command_log(struct shell *shell, const struct arguments *arguments)
 
 	buf_init(&listing.previous_path, SIZE_MAX);
 	buf_init(&listing.patch, SIZE_MAX);
-	if (count && !command_number(count, 1, INT64_MAX, &listing.count_max))
+	if (count && !number_parse(count, NUMBER_SIGN, 1, INT64_MAX, &listing.count_max))
 		status = shell_fail(shell, "log: -n needs a positive number of changes");
 	if (status == SHELL_OK)
 		status = past_catch_up(shell);

@@ -9,6 +9,7 @@
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -357,7 +358,8 @@ static bool read_limits(struct shell *shell, const struct arguments *arguments,
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		const char *value = arguments_value(arguments, rows[i].option);
 
-		if (value && !command_number(value, INT64_MIN, rows[i].max, rows[i].limit))
+		if (value &&
+		    !number_parse(value, NUMBER_SIGN, INT64_MIN, rows[i].max, rows[i].limit))
 			sentence = "NumberFormatException happens when parsing the option value";
 		else if (value && *rows[i].limit < rows[i].min)
 			sentence = rows[i].too_small;

@@ -1,8 +1,8 @@
 /* The commands about the shell itself, its session, and who we are. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/zk/code.h"
 #include "src/zk/version.h"
@@ -69,7 +69,8 @@ int command_redo(struct shell *shell, const struct arguments *arguments)
 
 	if (arguments->count == 0)
 		return SHELL_OK;
-	if (!command_number(arguments->operands[0], 0, (int64_t)shell->line_count - 1, &number))
+	if (!number_parse(arguments->operands[0], NUMBER_SIGN, 0, (int64_t)shell->line_count - 1,
+			  &number))
 		return shell_fail(shell, "Command index out of range");
 	line = shell_line(shell, (long)number);
 	return line ? run_again(shell, line) : shell_fail(shell, "Command index out of range");

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/utf8.h"
 #include "src/cli/command.h"
 #include "src/zk/code.h"
@@ -167,7 +168,7 @@ int command_top(struct shell *shell, const struct arguments *arguments)
 	size_t counted = 0;
 	int status;
 
-	if (rows_text && !command_number(rows_text, 1, INT32_MAX, &rows_max))
+	if (rows_text && !number_parse(rows_text, NUMBER_SIGN, 1, INT32_MAX, &rows_max))
 		return shell_fail(shell, "top: -n needs a positive number of rows");
 	if (zk_servers_parse(shell->server, &servers, &why) < 0)
 		return shell_fail(shell, "%s", why.text);

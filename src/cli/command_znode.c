@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
 #include "src/cli/multi.h"
@@ -72,7 +73,7 @@ static int read_ttl(struct shell *shell, const struct arguments *arguments,
 
 	if (!ttl)
 		return SHELL_OK;
-	if (!command_number(ttl, INT64_MIN, INT64_MAX, &creation->ttl_ms))
+	if (!number_parse(ttl, NUMBER_SIGN, INT64_MIN, INT64_MAX, &creation->ttl_ms))
 		return shell_fail(shell, "-t argument must be a long value");
 	if (arguments_have(arguments, "e"))
 		return shell_fail(shell, "TTLs cannot be used with Ephemeral znodes");

@@ -9,6 +9,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/cli/config_values.h"
 #include "src/cli/messages.h"
 #include "src/sasl/principal.h"
@@ -148,10 +149,10 @@ static void open_sasl(struct profile *profile, const char *flags)
 static int apply(struct profile *profile, const char *flags, struct error *ret_error)
 {
 	const char *size = find(profile, "jute.maxbuffer");
-	char *end = NULL;
-	long long number = size ? strtoll(size, &end, 0) : 0;
+	int64_t number = 0;
 
-	if (size && (*end || number < FRAME_SIZE_MIN || number > INT32_MAX))
+	if (size && !number_parse(size, NUMBER_SPACE | NUMBER_SIGN | NUMBER_ANY_BASE,
+				  FRAME_SIZE_MIN, INT32_MAX, &number))
 		return error_set(ret_error, -EINVAL,
 				 "jute.maxbuffer=%s: it must be a number of bytes, %d or more",
 				 size, FRAME_SIZE_MIN);

@@ -1,21 +1,16 @@
 #include "src/cli/settings.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "src/base/mistyped.h"
+#include "src/base/number.h"
 
 enum { TIMEOUT_DEFAULT_MS = 30000 };
 
 static int read_timeout(struct settings *settings, const char *text, struct error *ret_error)
 {
-	char *end;
-	long timeout_ms = strtol(text, &end, 10);
-
-	if (*text && !*end && timeout_ms > 0 && timeout_ms <= INT32_MAX) {
-		settings->timeout_ms = timeout_ms;
+	if (number_parse(text, NUMBER_SPACE | NUMBER_SIGN, 1, INT32_MAX, &settings->timeout_ms))
 		return 0;
-	}
 	return error_set(ret_error, 1, "-timeout %s: it must be a number of milliseconds", text);
 }
 

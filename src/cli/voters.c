@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/text.h"
 #include "src/cli/command.h"
 #include "src/io/conn.h"
@@ -64,7 +65,8 @@ static void look_at(struct shell *shell, char *line)
 		return;
 	if (strcasestr(address, ":participant"))
 		(void)cut_last(address);
-	if (!command_number(cut_last(address), 1, UINT16_MAX, &port) || !*cut_last(address))
+	if (!number_parse(cut_last(address), NUMBER_SIGN, 1, UINT16_MAX, &port) ||
+	    !*cut_last(address))
 		return;
 	address = text_trim(address, "[]");
 	error = try_port(&shell->loop, address, (uint16_t)port);

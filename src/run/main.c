@@ -9,6 +9,7 @@
 
 #include "src/base/inherited.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/run/front.h"
 #include "src/run/proc.h"
 
@@ -104,10 +105,9 @@ static enum run_verb parse_verb(const char *word)
 
 static int parse_integer(const char *option, int min, int max)
 {
-	char *end;
-	long number = strtol(optarg, &end, 10);
+	int64_t number;
 
-	if (end == optarg || *end || number < min || number > max)
+	if (!number_parse(optarg, NUMBER_SPACE | NUMBER_SIGN, min, max, &number))
 		errx(RUN_EXIT_USAGE, "%s needs a number from %d to %d", option, min, max);
 	return (int)number;
 }

@@ -7,6 +7,7 @@
 
 #include "src/base/mem.h"
 #include "src/base/mistyped.h"
+#include "src/base/number.h"
 #include "src/zk/path.h"
 
 static bool is_space(char byte)
@@ -31,17 +32,9 @@ static struct bytes trim(struct bytes text)
 /* 1 to 65535 in decimal digits and nothing else; 0 if it is not. */
 static uint16_t parse_port(struct bytes text)
 {
-	const char *at = text.data;
-	unsigned port = 0;
+	int64_t port;
 
-	for (size_t i = 0; i < bytes_size(text); i++) {
-		if (at[i] < '0' || at[i] > '9')
-			return 0;
-		port = port * 10 + (unsigned)(at[i] - '0');
-		if (port > UINT16_MAX)
-			return 0;
-	}
-	return (uint16_t)port;
+	return number_parse_bytes(text, NUMBER_DIGITS, 1, UINT16_MAX, &port) ? (uint16_t)port : 0;
 }
 
 /* Where the host ends and ":port" begins: the end if there is none. */

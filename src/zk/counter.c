@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/opcode.h"
 
 static const char scheme[] = "zkfs-counter";
@@ -30,15 +31,10 @@ void zk_request_multi_raise(struct zk_request *multi, struct bytes child, int32_
 
 static int32_t parse_counter(struct bytes text)
 {
-	const char *digits = text.data;
-	int64_t counter = 0;
+	int64_t counter;
 
-	for (size_t i = 0; i < bytes_size(text); i++) {
-		counter = counter * 10 + (digits[i] - '0');
-		if (digits[i] < '0' || digits[i] > '9' || counter > INT32_MAX)
-			return -1;
-	}
-	return bytes_size(text) > 0 ? (int32_t)counter : -1;
+	return number_parse_bytes(text, NUMBER_DIGITS, 0, INT32_MAX, &counter) ? (int32_t)counter
+									       : -1;
 }
 
 bool zk_counter_read_raise(const struct zk_acls *acls, int32_t *ret_counter)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/utf8.h"
 
 struct pair {
@@ -21,27 +22,6 @@ struct pairs {
 static bool is_separator(char letter)
 {
 	return letter == ',' || letter == ';';
-}
-
-/* Long.parseLong */
-static bool read_number(const char *at, const char *end, int64_t *ret_number)
-{
-	bool is_negative = at < end && *at == '-';
-	int64_t number = 0;
-
-	if (at < end && (*at == '-' || *at == '+'))
-		at++;
-	if (at == end)
-		return false;
-	for (; at < end; at++) {
-		int digit = *at - '0';
-
-		if (digit < 0 || digit > 9 || __builtin_mul_overflow(number, 10, &number) ||
-		    __builtin_add_overflow(number, is_negative ? -digit : digit, &number))
-			return false;
-	}
-	*ret_number = number;
-	return true;
 }
 
 static const char *find(const char *at, const char *end, char letter)
@@ -61,7 +41,8 @@ static bool read_pair(const char *at, const char *end, struct pair *ret_pair)
 	ret_pair->name = bytes_of(at, (size_t)(equals - at));
 	ret_pair->value = -1;
 	if (rest > value)
-		return read_number(value, rest, &ret_pair->value);
+		return number_parse_bytes(bytes_of(value, (size_t)(rest - value)), NUMBER_SIGN,
+					  INT64_MIN, INT64_MAX, &ret_pair->value);
 	while (rest < end && *rest == '=')
 		rest++;
 	return rest < end;
