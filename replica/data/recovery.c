@@ -6,11 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "replica/data/oversized.h"
+#include "replica/data/takeover.h"
 #include "replica/data/translation.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/quorum/members.h"
+#include "replica/system/audit.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/tree.h"
 #include "src/base/blob.h"
@@ -68,6 +71,21 @@ static uint32_t accepted_epoch_of(const struct store_state *state)
 						    : logged_epoch;
 }
 
+static void add_environment(struct replica_config *replica_config, const struct config *config)
+{
+	struct zab_config *zab = &replica_config->zab;
+
+	if (config->has_audit) {
+		replica_config->server.audit = audit_write;
+		replica_config->server.audit_user = audit_user();
+	}
+	if (replica_config->is_standalone)
+		return;
+	/* Without random numbers it stays 0, and the ensemble has no ID. */
+	(void)uv_random(NULL, NULL, &zab->founding_id, sizeof(zab->founding_id), 0, NULL);
+	zab->waits_for_data = zab->waits_for_data || takeover_has_old_data(config);
+}
+
 static struct replica *new_replica(const struct store_state *state, const struct config *config,
 				   struct tree *tree)
 {
@@ -87,6 +105,7 @@ static struct replica *new_replica(const struct store_state *state, const struct
 	};
 	struct replica *replica;
 
+	add_environment(&replica_config, config);
 	replica = replica_new(&replica_config, &durable, tree);
 	members_release(&replica_config.zab.members);
 	members_release(&replica_config.zab.last_seen);

@@ -1,12 +1,8 @@
 #include "replica/data/translation.h"
 
-#include <uv.h>
-
 #include "replica/config/dynamic_config.h"
-#include "replica/data/takeover.h"
 #include "replica/quorum/members.h"
 #include "replica/store/data_dir.h"
-#include "replica/system/audit.h"
 #include "src/base/assert.h"
 #include "src/base/msec.h"
 #include "src/zk/version.h"
@@ -88,10 +84,6 @@ static void configure_server(struct server_config *server, const struct config *
 	server->ttl_interval_ms = config->ttl_interval_ms;
 	server->removals_per_minute = config->removals_per_minute;
 	server->never_used_max_ms = config->never_used_max_ms;
-	if (config->has_audit) {
-		server->audit = audit_write;
-		server->audit_user = audit_user();
-	}
 }
 
 /* An operator who has raised syncLimit expects long pauses. */
@@ -135,10 +127,8 @@ static void configure_zab(struct zab_config *zab, const struct config *config, b
 	zab->heartbeat_ms = heartbeat_ms(config);
 	zab->observer_pause_ms = config->observer_pause_ms;
 	zab->has_observer_masters = config->observer_master_port > 0;
-	/* Without random numbers it stays 0, and the ensemble has no ID. */
-	(void)uv_random(NULL, NULL, &zab->founding_id, sizeof(zab->founding_id), 0, NULL);
 	zab->may_bootstrap = data_dir_may_bootstrap(config->data_dir);
-	zab->waits_for_data = !config->db_autocreate || takeover_has_old_data(config);
+	zab->waits_for_data = !config->db_autocreate;
 	buf_init(&text, MEMBERS_TEXT_SIZE_MAX);
 	config_write_members(config, &text);
 	error = members_parse(buf_bytes(&text), &zab->members);
