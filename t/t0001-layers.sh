@@ -24,7 +24,7 @@ replica/history	src/base src/zk replica/crc replica/tree
 replica/peers	src/base src/zk src/tls src/io src/sasl replica/quorum replica/zab
 replica/apache	src/base src/zk replica/tree replica/store
 replica/admin	src/base src/zk replica/quorum replica/zab replica/tree replica/metrics replica/server
-replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree replica/store
+replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree replica/server replica/store
 replica/system	src/base replica/admin replica/store
 replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/history replica/apache replica/config replica/system
 replica/http	src/base src/tls src/io replica/metrics replica/admin

@@ -14,4 +14,5 @@ replica_config_libconfig_a_SOURCES = \
 	%D%/configuration_impl.h \
 	%D%/derived_file.c %D%/derived_file.h \
 	%D%/dynamic_config.c %D%/dynamic_config.h \
-	%D%/plain_port.c %D%/plain_port.h
+	%D%/plain_port.c %D%/plain_port.h \
+	%D%/translation.c %D%/translation.h

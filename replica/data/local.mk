@@ -16,7 +16,6 @@ replica_data_libdata_a_SOURCES = \
 	%D%/snapshot_file.c %D%/snapshot_file.h \
 	%D%/takeover.c %D%/takeover.h \
 	%D%/takeover_mark.c %D%/takeover_mark.h \
-	%D%/translation.c %D%/translation.h \
 	%D%/triage.c %D%/triage.h \
 	%D%/verify.c %D%/verify.h \
 	%D%/wrong_tree.c %D%/wrong_tree.h

@@ -8,9 +8,9 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "replica/config/translation.h"
 #include "replica/data/oversized.h"
 #include "replica/data/takeover.h"
-#include "replica/data/translation.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/quorum/members.h"
 #include "replica/system/audit.h"

@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
+#include "replica/config/translation.h"
 #include "replica/data/oversized.h"
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
-#include "replica/data/translation.h"
 #include "replica/data/triage.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_log_place.h"

@@ -1,4 +1,4 @@
-#include "replica/data/translation.h"
+#include "replica/config/translation.h"
 
 #include "replica/config/dynamic_config.h"
 #include "replica/quorum/members.h"

@@ -1,5 +1,5 @@
-#ifndef REPLICA_DATA_TRANSLATION_H
-#define REPLICA_DATA_TRANSLATION_H
+#ifndef REPLICA_CONFIG_TRANSLATION_H
+#define REPLICA_CONFIG_TRANSLATION_H
 
 #include "replica/config/configuration.h"
 #include "replica/server/replica.h"
