@@ -10,6 +10,7 @@
 #include "fs/core/pause.h"
 #include "fs/core/request.h"
 #include "fs/core/trace.h"
+#include "fs/core/zkfs_dir.h"
 #include "fs/ending.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -53,8 +54,9 @@ static struct node *node_or_refuse(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static bool is_virtual(const struct node *node)
 {
-	return node->kind == NODE_STATUS || node->kind == NODE_EVENTS ||
-	       node->kind == NODE_MEMBERS || node->kind == NODE_LOCKS;
+	const struct zkfs_entry *entry = zkfs_entry_of_kind(node->kind);
+
+	return entry && entry->type == S_IFREG;
 }
 
 /* False: answered. Changes, locks and sync need a quorum. */

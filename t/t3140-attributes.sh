@@ -194,6 +194,32 @@ test_expect_success '.zkfs/status has a key and a value a line' - <<\EOT
 	test_grep "$server_addr" status
 EOT
 
+test_expect_success 'each entry of .zkfs is what its listing says, and can be read' - <<\EOT
+	cat >walk.py <<-\EOF &&
+	import os, stat, sys
+	for entry in os.scandir(sys.argv[1]):
+	    status = os.lstat(entry.path)
+	    assert status.st_ino == entry.inode(), entry
+	    assert stat.S_ISLNK(status.st_mode) == entry.is_symlink(), entry
+	    assert stat.S_ISDIR(status.st_mode) == entry.is_dir(follow_symlinks=False), entry
+	    if entry.is_symlink():
+	        os.readlink(entry.path)
+	    elif entry.is_dir():
+	        os.listdir(entry.path)
+	    else:
+	        with open(os.open(entry.path, os.O_RDONLY | os.O_NONBLOCK), "rb", 0) as file:
+	            file.read(4096)
+	    print(stat.filemode(status.st_mode)[0] + entry.name)
+	EOF
+	mount_zkfs walked posix &&
+	python3 walk.py walked/.zkfs >with-posix &&
+	printf '%s\n' dat -events llocal -locks -members dsince -status >expected &&
+	test_cmp expected with-posix &&
+	python3 walk.py m1/.zkfs >plain &&
+	grep -vx llocal expected | test_cmp - plain &&
+	test_fails_with 'No such file' stat m1/.zkfs/local
+EOT
+
 test_expect_success '.zkfs is hidden, and cannot be changed' - <<\EOT
 	ls -A m1 >names &&
 	! grep '^\.zkfs$' names &&

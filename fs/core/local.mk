@@ -34,6 +34,7 @@ fs_libfs_a_SOURCES += \
 	%D%/stored_name.c %D%/stored_name.h \
 	%D%/trace.c %D%/trace.h \
 	%D%/value.c \
+	%D%/zkfs_dir.c %D%/zkfs_dir.h \
 	%D%/znode.c %D%/znode.h \
 	%D%/znode_acl.c \
 	%D%/znode_ask.c \

@@ -8,6 +8,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
+#include "fs/core/zkfs_dir.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
@@ -39,19 +40,9 @@ static char *make_key(enum node_kind kind, struct bytes path, const struct creat
 		return mem_printf("m%s:%.*s", mode_text, path.size, (const char *)path.data);
 	case NODE_ZKFS:
 		return mem_strdup(".zkfs");
-	case NODE_STATUS:
-		return mem_strdup(".zkfs/status");
-	case NODE_EVENTS:
-		return mem_strdup(".zkfs/events");
-	case NODE_LOCAL:
-		return mem_strdup(".zkfs/local");
-	case NODE_MEMBERS:
-		return mem_strdup(".zkfs/members");
-	case NODE_LOCKS:
-		return mem_strdup(".zkfs/locks");
+	default:
+		return mem_printf(".zkfs/%s", zkfs_entry_of_kind(kind)->name);
 	}
-	ASSERT(!"a kind of node");
-	return NULL;
 }
 
 static struct node_slot *slot_of_key(const struct fs *fs, struct bytes key)
@@ -583,15 +574,10 @@ static mode_t mode_of(const struct node *node, const struct zk_stat *zk_stat, mo
 		return S_IFDIR | mode;
 	case NODE_ZKFS:
 		return S_IFDIR | (mode & 0555);
-	case NODE_STATUS:
-	case NODE_EVENTS:
-	case NODE_MEMBERS:
-	case NODE_LOCKS:
-		return S_IFREG | (mode & 0444);
-	case NODE_LOCAL:
-		return S_IFLNK | 0777;
+	default:
+		return zkfs_entry_of_kind(node->kind)->type == S_IFLNK ? S_IFLNK | 0777
+								       : S_IFREG | (mode & 0444);
 	}
-	return 0;
 }
 
 static void set_size(const struct node *node, const struct zk_stat *zk_stat, struct stat *stat)

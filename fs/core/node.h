@@ -49,16 +49,17 @@ struct value;
  *     the memory. A search returns the full node.
  */
 enum node_kind {
-	NODE_FILE,    /* a znode shown as a regular file, or as a symbolic link */
-	NODE_DIR,     /* a znode shown as a directory */
-	NODE_DATA,    /* D/.data, the data of directory D */
-	NODE_MODE,    /* D/.ephemeral, D/.sequential, ... : how to create below D */
-	NODE_ZKFS,    /* .zkfs, in the root only */
-	NODE_STATUS,  /* .zkfs/status */
-	NODE_EVENTS,  /* .zkfs/events */
-	NODE_LOCAL,   /* .zkfs/local, a symbolic link */
-	NODE_MEMBERS, /* .zkfs/members */
-	NODE_LOCKS,   /* .zkfs/locks */
+	NODE_FILE, /* a znode shown as a regular file, or as a symbolic link */
+	NODE_DIR,  /* a znode shown as a directory */
+	NODE_DATA, /* D/.data, the data of directory D */
+	NODE_MODE, /* D/.ephemeral, D/.sequential, ... : how to create below D */
+	NODE_ZKFS, /* .zkfs, in the root only */
+	/* The entries of .zkfs (zkfs_dir.h). Inode numbers depend on these values. */
+	NODE_STATUS,
+	NODE_EVENTS,
+	NODE_LOCAL,
+	NODE_MEMBERS,
+	NODE_LOCKS,
 };
 
 /* How a name below a mode directory is created; all false for plain names. */

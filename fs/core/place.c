@@ -6,6 +6,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/name.h"
+#include "fs/core/zkfs_dir.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
@@ -109,18 +110,11 @@ static void search_list(struct fs *fs, struct node *dir, const char *shown, plac
 
 static int place_in_zkfs(const struct fs *fs, const char *shown, struct place *ret_place)
 {
-	if (strcmp(shown, "status") == 0)
-		ret_place->kind = PLACE_STATUS;
-	else if (strcmp(shown, "events") == 0)
-		ret_place->kind = PLACE_EVENTS;
-	else if (strcmp(shown, "local") == 0 && fs->options->posix)
-		ret_place->kind = PLACE_LOCAL;
-	else if (strcmp(shown, "members") == 0)
-		ret_place->kind = PLACE_MEMBERS;
-	else if (strcmp(shown, "locks") == 0)
-		ret_place->kind = PLACE_LOCKS;
-	else
+	const struct zkfs_entry *entry = zkfs_entry_of_name(fs, shown);
+
+	if (!entry)
 		return ENOENT;
+	*ret_place = (struct place){.kind = PLACE_IN_ZKFS, .node_kind = entry->kind};
 	return 0;
 }
 

@@ -14,16 +14,13 @@ enum place_kind {
 	PLACE_DATA,  /* .data of the directory path */
 	PLACE_MODE,  /* a mode directory of the directory path */
 	PLACE_ZKFS,
-	PLACE_STATUS,
-	PLACE_EVENTS,
-	PLACE_LOCAL,
-	PLACE_MEMBERS,
-	PLACE_LOCKS,
+	PLACE_IN_ZKFS, /* node_kind */
 };
 
 struct place {
 	enum place_kind kind;
 	char *path; /* the znode's; NULL below .zkfs, and for it */
+	enum node_kind node_kind;
 	bool has_mode;
 	struct create_mode mode; /* PLACE_MODE, and PLACE_ZNODE with has_mode */
 };

@@ -7,9 +7,10 @@
 
 #include "fs/core/name.h"
 #include "fs/core/place.h"
+#include "fs/core/zkfs_dir.h"
 #include "fs/file/file.h"
 #include "fs/names/gone.h"
-#include "fs/past/old.h"
+#include "fs/past/at.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -238,20 +239,23 @@ static void take_znode(struct stream *stream, const struct znode *znode)
 	take_children(stream, znode);
 }
 
+static uint64_t ino_in_zkfs(const struct stream *stream, const struct zkfs_entry *entry)
+{
+	enum old_kind kind;
+
+	return at_is_top(entry->name, &kind) ? old_ino(kind, bytes_of_text(entry->name), 0)
+					     : ino_of_kind(stream, entry->kind);
+}
+
 static void take_virtual(struct stream *stream)
 {
 	drop_entries(stream);
 	take_dots(stream);
-	if (stream->dir->kind == NODE_ZKFS) {
-		add_known(stream, "at", S_IFDIR, old_ino(OLD_AT, bytes_of_text("at"), 0));
-		add_known(stream, "events", S_IFREG, ino_of_kind(stream, NODE_EVENTS));
-		if (stream->fs->options->posix)
-			add_known(stream, "local", S_IFLNK, ino_of_kind(stream, NODE_LOCAL));
-		add_known(stream, "locks", S_IFREG, ino_of_kind(stream, NODE_LOCKS));
-		add_known(stream, "members", S_IFREG, ino_of_kind(stream, NODE_MEMBERS));
-		add_known(stream, "since", S_IFDIR, old_ino(OLD_SINCE, bytes_of_text("since"), 0));
-		add_known(stream, "status", S_IFREG, ino_of_kind(stream, NODE_STATUS));
-	}
+	if (stream->dir->kind != NODE_ZKFS)
+		return;
+	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
+		if (zkfs_entry_is_shown(stream->fs, entry))
+			add_known(stream, entry->name, entry->type, ino_in_zkfs(stream, entry));
 }
 
 /* ---- opendir ---- */

@@ -242,20 +242,8 @@ static void on_lookup_place(void *data, int error, const struct place *place)
 	case PLACE_ZKFS:
 		op_entry(op, node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0));
 		return;
-	case PLACE_STATUS:
-		op_entry(op, node_get(fs, NODE_STATUS, bytes_of_text(fs->root_path), NULL, 0));
-		return;
-	case PLACE_MEMBERS:
-		op_entry(op, node_get(fs, NODE_MEMBERS, bytes_of_text(fs->root_path), NULL, 0));
-		return;
-	case PLACE_LOCKS:
-		op_entry(op, node_get(fs, NODE_LOCKS, bytes_of_text(fs->root_path), NULL, 0));
-		return;
-	case PLACE_EVENTS:
-		op_entry(op, node_get(fs, NODE_EVENTS, bytes_of_text(fs->root_path), NULL, 0));
-		return;
-	case PLACE_LOCAL:
-		op_entry(op, node_get(fs, NODE_LOCAL, bytes_of_text(fs->root_path), NULL, 0));
+	case PLACE_IN_ZKFS:
+		op_entry(op, node_get(fs, place->node_kind, bytes_of_text(fs->root_path), NULL, 0));
 		return;
 	}
 }

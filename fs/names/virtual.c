@@ -25,10 +25,9 @@ enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 256 << 10 };
 struct opened {
 	struct list link; /* in virtual->opened */
 	struct fs *fs;
-	bool is_stream;
-	struct audience *audience; /* of a stream, and of locks */
-	bool is_filtering;         /* locks: the text is not complete yet */
-	bool is_members;
+	enum node_kind kind;
+	struct audience *audience;      /* of a stream, and of locks */
+	bool is_filtering;              /* locks: the text is not complete yet */
 	struct ensemble_survey *survey; /* for members, until its text is there */
 	struct buf text;
 	uint64_t lost_count;    /* lines for which there was no space */
@@ -151,7 +150,7 @@ static void set_mode(struct virtual *virtual, const char *mode)
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
-		if (!opened->is_stream && !opened->is_members)
+		if (opened->kind == NODE_STATUS)
 			readers_wake(&opened->readers, false);
 	}
 }
@@ -266,7 +265,7 @@ static void on_event(void *data, enum zk_event_type type, struct bytes path, zxi
 	list_for_each (&virtual->opened, at) {
 		struct opened *opened = list_item(at, struct opened, link);
 
-		if (opened->is_stream && line.size > 0)
+		if (opened->kind == NODE_EVENTS && line.size > 0)
 			audience_offer(opened->audience, path, buf_bytes(&line));
 	}
 	buf_release(&line);
@@ -321,15 +320,54 @@ static void list_locks(struct opened *opened, const struct request *request)
 bool virtual_has_event_readers(const struct fs *fs)
 {
 	list_for_each (&fs->virtual->opened, at)
-		if (list_item(at, struct opened, link)->is_stream)
+		if (list_item(at, struct opened, link)->kind == NODE_EVENTS)
 			return true;
 	return false;
+}
+
+static void init_text(struct opened *opened, size_t size_max, readers_answer_fn answer)
+{
+	buf_init(&opened->text, size_max);
+	readers_init(&opened->readers, answer, opened);
+}
+
+/* There is no default, so that a new kind does not compile without its case. */
+static void begin_content(struct opened *opened, const struct request *request)
+{
+	struct fs *fs = opened->fs;
+
+	switch (opened->kind) {
+	case NODE_STATUS:
+		init_text(opened, STATUS_SIZE_MAX, answer_status);
+		ask_again(fs);
+		return;
+	case NODE_EVENTS:
+		init_text(opened, VIRTUAL_QUEUE_SIZE_MAX, answer_events);
+		opened->audience = audience_new(request, on_line, opened);
+		return;
+	case NODE_MEMBERS:
+		init_text(opened, STATUS_SIZE_MAX, answer_status);
+		opened->survey =
+			ensemble_survey_begin(fs->loop, client_servers(fs->client), fs->word_tls,
+					      fs->client, on_members, opened);
+		return;
+	case NODE_LOCKS:
+		init_text(opened, VIRTUAL_QUEUE_SIZE_MAX, answer_locks);
+		list_locks(opened, request);
+		return;
+	case NODE_FILE:
+	case NODE_DIR:
+	case NODE_DATA:
+	case NODE_MODE:
+	case NODE_ZKFS:
+	case NODE_LOCAL:
+		ASSERT(!"a regular file of .zkfs");
+	}
 }
 
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
 	struct fs *fs = request->fs;
-	bool is_locks = node->kind == NODE_LOCKS;
 	struct opened *opened;
 
 	if ((fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC)) {
@@ -338,30 +376,13 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	}
 	opened = mem_zalloc(sizeof(*opened));
 	opened->fs = fs;
-	opened->is_stream = node->kind == NODE_EVENTS;
-	if (opened->is_stream)
-		readers_init(&opened->readers, answer_events, opened);
-	else
-		readers_init(&opened->readers, is_locks ? answer_locks : answer_status, opened);
+	opened->kind = node->kind;
 	list_init(&opened->link);
 	list_append(&fs->virtual->opened, &opened->link);
-	buf_init(&opened->text,
-		 opened->is_stream || is_locks ? VIRTUAL_QUEUE_SIZE_MAX : STATUS_SIZE_MAX);
-	opened->is_members = node->kind == NODE_MEMBERS;
-	if (opened->is_stream)
-		opened->audience = audience_new(request, on_line, opened);
-	else if (is_locks)
-		list_locks(opened, request);
-	else if (opened->is_members)
-		opened->survey =
-			ensemble_survey_begin(fs->loop, client_servers(fs->client), fs->word_tls,
-					      fs->client, on_members, opened);
-	else
-		ask_again(fs);
-
+	begin_content(opened, request);
 	fi->fh = (uintptr_t)opened;
 	fi->direct_io = 1;
-	fi->nonseekable = opened->is_stream;
+	fi->nonseekable = opened->kind == NODE_EVENTS;
 	if (!request_reply_open(request, fi))
 		opened_free(opened);
 }
@@ -382,7 +403,8 @@ unsigned virtual_poll(struct node *node, struct fuse_file_info *fi, struct fuse_
 {
 	struct opened *opened = opened_of(fi);
 
-	return readers_poll(&opened->readers, poll, !opened->is_stream || opened->text.size > 0);
+	return readers_poll(&opened->readers, poll,
+			    opened->kind != NODE_EVENTS || opened->text.size > 0);
 }
 
 struct virtual *virtual_new(struct fs *fs)

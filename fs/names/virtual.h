@@ -4,7 +4,7 @@
 #include "fs/core/request.h"
 
 /*
- * The files of .zkfs/, which have no znode.
+ * The files of .zkfs/, which have no znode. fs/core/zkfs_dir.h has their table.
  *
  * status has one "key value" a line, as things were at the first read:
  *
@@ -48,7 +48,7 @@ void virtual_disconnected(struct fs *fs);
 
 bool virtual_has_event_readers(const struct fs *fs);
 
-/* node is NODE_STATUS, NODE_MEMBERS, NODE_LOCKS or NODE_EVENTS. */
+/* node is a regular file of that table. */
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi);
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
 		  size_t size, off_t offset);
