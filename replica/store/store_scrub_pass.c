@@ -312,7 +312,7 @@ static int check_log(struct store *store, struct error *ret_error)
 int store_scrub_pass(struct store *store, struct error *ret_error)
 {
 	const struct target whole = {.store = store};
-	int error = is_current(&whole) ? check_state(store, ret_error) : -ECANCELED;
+	int error = check_state(store, ret_error);
 
 	if (!error)
 		error = check_tree(store, ret_error);

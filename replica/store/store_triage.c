@@ -167,10 +167,11 @@ static int check_needed_log(struct triage *triage)
 	    triage->state.truncate_zxid != STORE_TRUNCATE_NONE)
 		return -EBADMSG;
 	/* An intact newest segment is kept as it is, because it may end with a torn commit. */
-	triage->obsolete_zxid = later > 1 ? triage->segments[later - 2] : 0;
 	if (later > 1 && later == triage->segment_count &&
-	    check_log(triage, later - 1, triage->tree_zxid, &why) == 0)
+	    check_log(triage, later - 1, triage->tree_zxid, &why) == 0) {
+		triage->obsolete_zxid = triage->segments[later - 2];
 		return 0;
+	}
 	triage->obsolete_zxid = triage->tree_zxid;
 	triage->cuts_at_tree = true;
 	error = check_rest_of_segment(triage, later, &why);
