@@ -1,11 +1,15 @@
 #include "t/unit/store/store-fixture.h"
 
 #include <dirent.h>
+#include <fcntl.h>
+#include <inttypes.h>
 #include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "replica/store/store_work.h"
 #include "src/base/mem.h"
 #include "t/unit/lib/cmocka.h"
 
@@ -137,6 +141,63 @@ void store_make_some(struct rig *rig)
 			rig_write_tree(rig, rig->now.durable - 2);
 	}
 	rig_work(rig);
+}
+
+void store_make_three_segments(struct rig *rig, unsigned tree)
+{
+	store_must_open(rig);
+	rig->store->keeps_log = true;
+	rig_set_epochs(rig);
+	rig_set_epochs(rig);
+	for (unsigned n = 1; n <= 30; n++) {
+		if (n % 10 == 1)
+			store_end_segment(rig->store);
+		rig_append(rig, 1);
+		while (store_step(rig->store, STORE_LOG_WORKER))
+			continue;
+	}
+	store_poll(rig->store);
+	rig_write_tree(rig, tree);
+	rig_work(rig);
+}
+
+struct store_name store_segment_of(unsigned n)
+{
+	struct store_name name;
+
+	(void)snprintf(name.text, sizeof(name.text), "log.1.%016" PRIx64 ".db",
+		       (uint64_t)rig_zxid(n - (n - 1) % 10));
+	return name;
+}
+
+void store_edit_log_row(const struct rig *rig, unsigned n, const char *sql)
+{
+	char *whole = mem_printf("%s where first_zxid = %" PRId64, sql, rig_zxid(n));
+
+	(void)store_query(rig, store_segment_of(n).text, whole);
+	free(whole);
+}
+
+void store_flip_bits(const struct rig *rig, const char *name, size_t offset, uint8_t bits)
+{
+	char *path = store_file(rig, name);
+	int fd = open(path, O_RDWR | O_CLOEXEC);
+	uint8_t byte;
+
+	assert_int_equal(pread(fd, &byte, 1, (off_t)offset), 1);
+	byte ^= bits;
+	assert_int_equal(pwrite(fd, &byte, 1, (off_t)offset), 1);
+	assert_int_equal(close(fd), 0);
+	free(path);
+}
+
+void store_remove_database(const struct rig *rig, const char *name)
+{
+	char *path = store_file(rig, name);
+	struct error why;
+
+	assert_int_equal(store_dir_remove(&(struct store_dir){0}, path, &why), 0);
+	free(path);
 }
 
 void store_lose_position(const struct rig *rig)

@@ -18,6 +18,20 @@ void store_must_load(struct rig *rig, const struct store_loader *loader, void *d
 /* A history over several segments, with a tree behind it. */
 void store_make_some(struct rig *rig);
 
+/* An open member whose segments begin at 1, 11 and 21, with one row for each of 30 transactions. */
+void store_make_three_segments(struct rig *rig, unsigned tree);
+/* In that store, this is the name of the segment with transaction n. */
+struct store_name {
+	char text[32];
+};
+struct store_name store_segment_of(unsigned n);
+/* Run "update log set ..." or "delete from log" on the row of transaction n. */
+void store_edit_log_row(const struct rig *rig, unsigned n, const char *sql);
+
+void store_flip_bits(const struct rig *rig, const char *name, size_t offset, uint8_t bits);
+/* Remove whatever there is of a database, its WAL and its index. */
+void store_remove_database(const struct rig *rig, const char *name);
+
 /* Remove the recorded position, which a power failure may lose too. */
 void store_lose_position(const struct rig *rig);
 
