@@ -87,6 +87,24 @@ static void a_leader_whose_tree_is_in_doubt_truncates_no_earlier_epoch(void **st
 	assert_false(is_truncated(COMMON));
 }
 
+/* Server 2 votes for this one, and server 4 is missing. */
+static msec_t time_to_win(bool has_torn_log)
+{
+	msec_t began_ms;
+
+	configure(VOTER(1) VOTER(2) VOTER(4));
+	record.disk.has_torn_log = has_torn_log;
+	began_ms = rig.now_ms;
+	win_election();
+	return rig.now_ms - began_ms;
+}
+
+static void a_member_with_a_torn_log_waits_for_a_missing_voter(void **state)
+{
+	assert_true(time_to_win(false) < CANDIDACY_ABSTAIN_MS);
+	assert_true(time_to_win(true) >= CANDIDACY_ABSTAIN_MS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -97,6 +115,7 @@ int main(void)
 		peers_test(the_log_is_truncated_to_the_last_common_transaction),
 		peers_test(a_learner_that_has_applied_more_or_announced_nothing_gets_a_snapshot),
 		peers_test(a_leader_whose_tree_is_in_doubt_truncates_no_earlier_epoch),
+		peers_test(a_member_with_a_torn_log_waits_for_a_missing_voter),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

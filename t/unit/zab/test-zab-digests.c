@@ -208,6 +208,24 @@ static void replace_tree(void)
 	assert_true(status().is_serving);
 }
 
+static void an_unsettled_dispute_saves_the_tree_even_under_a_later_leader(void **state)
+{
+	const struct zab_vote vote = {LEADER, LOG_END, 3};
+
+	be_follower(THREE);
+	hear_round(REPORTS(HAS(SELF, OURS), HAS(LEADER, OTHER)));
+	follow(LEADER);
+	assert_false(zab_has_diverged(rig.zab));
+	zab_link_closed(rig.zab, LEADER);
+	notify(LEADER, ZAB_LEADING, vote);
+	notify(2, ZAB_FOLLOWING, vote);
+	zab_connected(rig.zab, LEADER);
+	tell(LEADER, ZAB_LEADERINFO, NEW_EPOCH);
+	tell(LEADER, ZAB_SNAP, LOG_END);
+	assert_int_equal(take_actions(ZAB_SAVE_TREE), 1);
+	assert_int_equal(take_actions(ZAB_RECEIVE_SNAPSHOT), 0);
+}
+
 static void a_replacement_is_not_replaced_before_a_quorum_has_confirmed_it(void **state)
 {
 	const struct digest_report *outvoted = REPORTS(HAS(2, OTHER), HAS(LEADER, OTHER));
@@ -542,6 +560,7 @@ int main(void)
 		peers_test(a_dispute_ends_when_the_opponent_is_no_voter_any_more),
 		peers_test(a_copy_from_the_time_of_the_dispute_is_no_witness),
 		peers_test(a_copy_inherits_the_dispute_of_the_party_whose_digest_it_has),
+		peers_test(an_unsettled_dispute_saves_the_tree_even_under_a_later_leader),
 		peers_test(a_replacement_is_not_replaced_before_a_quorum_has_confirmed_it),
 		peers_test(the_transactions_of_an_outvoted_leader_contradict_nothing),
 		peers_test(a_learner_reports_each_change_of_its_state_once),

@@ -81,6 +81,16 @@ static void store(struct bytes marks)
 		zab_epochs_durable(rig.zab);
 }
 
+/* The peers join a later round of the core. */
+static void join_round(struct bytes bytes)
+{
+	struct notification notification;
+
+	assert_int_equal(notification_read(bytes, &notification), 0);
+	if (notification.election_epoch > rig.round)
+		rig.round = notification.election_epoch;
+}
+
 void perform(void)
 {
 	struct zab_action action;
@@ -89,6 +99,8 @@ void perform(void)
 		seen.actions[action.type]++;
 		if (action.type == ZAB_SEND)
 			receive(&action);
+		else if (action.type == ZAB_NOTIFY)
+			join_round(action.bytes);
 		else if (action.type == ZAB_SET_EPOCHS || action.type == ZAB_INSTALL_SNAPSHOT)
 			store(action.bytes);
 		else if (action.type == ZAB_SAVE_TREE)
