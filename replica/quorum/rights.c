@@ -101,7 +101,8 @@ static const struct {
 	 * It has kept the end of its log and its promises, so it votes. It asks for a snapshot, so
 	 * the leader can't compare their logs, and it does that itself. It has saved its tree
 	 * before the election. "The server does not serve damaged data, or pass it on in a
-	 * snapshot".
+	 * snapshot". If all voters are there and none has a better tree, an elected suspect stops
+	 * being one (zab/suspect.h).
 	 */
 	{RIGHTS_SUSPECT,
 	 {.stand = RIGHTS_STANDS_LAST,
@@ -112,8 +113,9 @@ static const struct {
 	  .needs_snapshot = true}},
 
 	/*
-	 * Either side may have the only copy of some data, and only the operator can choose. The
-	 * election does not hear such a peer, and a leader drops its link.
+	 * Either side may have the only copy of some data, and only the operator can choose. Status
+	 * and a formation ask this row. The rest of it holds because the election does not hear
+	 * such a peer (zab/claims.h), and a leader drops its link (zab/leader_handshake.c).
 	 */
 	{RIGHTS_FOREIGN,
 	 {.vote = RIGHTS_NEVER_VOTES,

@@ -35,7 +35,8 @@ enum rights_vote {
 	RIGHTS_VOTES,
 	RIGHTS_VOTES_LATE,         /* It first waits for the other voters (candidacy_abstain). */
 	RIGHTS_VOTES_IN_FORMATION, /* Only to form an ensemble (zab/formation.h). */
-	RIGHTS_NEVER_VOTES,        /* Nor is an ensemble formed while it is a voter. */
+	/* It also keeps the others from a formation, unless the operator tells them to begin. */
+	RIGHTS_NEVER_VOTES,
 };
 
 /* When does it stand for election? A server that has no vote does not stand at all. */
@@ -59,7 +60,7 @@ enum rights_count {
 /* May it serve clients? */
 enum rights_serve {
 	RIGHTS_SERVES,
-	RIGHTS_SERVES_READ_ONLY, /* Only in read-only mode. */
+	RIGHTS_SERVES_READ_ONLY, /* Only in read-only mode, if zab_has_readable_data. */
 	RIGHTS_NEVER_SERVES,     /* Nor does it establish an epoch if it is elected. */
 };
 
@@ -76,7 +77,7 @@ enum rights_send {
 enum rights_overwrite {
 	RIGHTS_OVERWRITTEN_BY_LEADER,    /* A leader has every transaction that it has committed. */
 	RIGHTS_OVERWRITTEN_AFTER_SAVING, /* It keeps a copy of its tree before a snapshot. */
-	RIGHTS_OVERWRITTEN_FREELY,       /* The ensemble needs nothing of what it has. */
+	RIGHTS_OVERWRITTEN_FREELY,       /* It makes no further copy first. */
 	RIGHTS_NEVER_OVERWRITTEN,        /* It follows only a leader that has all of its data. */
 };
 

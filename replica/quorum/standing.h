@@ -56,7 +56,7 @@ struct standing_traits {
 	bool is_of_ensemble;  /* Its log, epochs and voter sets are those of an ensemble. */
 	bool keeps_id;        /* Its ensemble ID is binding (quorum/identity.h). */
 	bool is_alone;        /* It was written without an ensemble, and no quorum has it. */
-	bool is_expendable;   /* An ensemble has whatever was committed here. */
+	bool is_expendable;   /* If it is damaged, the server may set it aside. */
 	bool is_blank;        /* Nothing on the disk is a history. */
 	bool may_lack_writes; /* It is not known where the history ended, or whose it is. */
 	bool is_given_up;     /* The tree and the log were set aside, and the epochs remain. */

@@ -64,7 +64,8 @@ static void count_votes(struct election *election)
 	is_unanimous = all_have_voted(election, &vote);
 	if (!is_unanimous && election->now_ms < election->finalize_at_ms)
 		return;
-	election_trace(election, RULE_LOOK, "elects server %lld: %s", leader,
+	election_trace(election, is_unanimous ? RULE_DIFFERENCE(13) : RULE_LOOK,
+		       "elects server %lld: %s", leader,
 		       is_unanimous ? "all reachable voters agree"
 				    : "no better vote has come in time");
 	decide(election, &election->proposal, election->round);
@@ -145,15 +146,22 @@ static void review(struct election *election)
 static void trace_refusal(const struct election *election, const struct election_peer *peer,
 			  const struct zab_vote *vote)
 {
-	if (election_is_better(election, vote, &election->proposal))
-		election_trace(election, RULE_CANDIDACY,
-			       "does not vote for server %lld: this server has withdrawn or "
-			       "abstains, and votes neither for itself nor for an older history",
-			       (long long)vote->leader);
-	else if (!election_is_same_vote(vote, &election->proposal))
+	if (election_is_same_vote(vote, &election->proposal))
+		return;
+	if (!election_is_better(election, vote, &election->proposal))
 		election_trace(election, RULE_ORDER,
 			       "keeps its vote: that of server %lld is not better",
 			       (long long)peer->sid);
+	else if (election->candidacy.abstain_until_ms != 0)
+		election_trace(election, RULE_RIGHTS,
+			       "does not vote for server %lld yet: after a torn commit, it waits "
+			       "for missing voters or for the newest history",
+			       (long long)vote->leader);
+	else
+		election_trace(election, RULE_CANDIDACY,
+			       "does not vote for server %lld: it has withdrawn, and votes neither "
+			       "for itself nor for an older history",
+			       (long long)vote->leader);
 }
 
 /*
@@ -201,7 +209,7 @@ static void begin_to_vote(struct election *election, enum election_right right)
 	election_trace(election, RULE_FORMATION, "votes for server %lld: %s",
 		       (long long)election->floor.leader,
 		       right == ELECTION_FORMS ? "all voters are there to form an ensemble"
-					       : "it was told to begin an ensemble");
+					       : "this server was told to begin an ensemble");
 	propose(election, &election->floor);
 	for (size_t i = 0; i < election->peer_count; i++) {
 		struct election_peer *peer = &election->peers[i];
@@ -379,7 +387,7 @@ static void join_round(struct election *election, const struct election_vote *vo
 	    election_is_voteless(election))
 		return;
 	enter_round(election, vote->election_epoch);
-	election_trace(election, "FastLeaderElection.validVoter",
+	election_trace(election, RULE_DIFFERENCE(14),
 		       "joins this round, but ignores a vote for a server that is no voter");
 	propose(election, &election->floor);
 }
@@ -502,7 +510,7 @@ void election_set_members(struct election *election, const struct members *commi
 	if (!election_is_searching(election))
 		return;
 	if (!election_is_voter(election, election->proposal.leader)) {
-		election_trace(election, "FastLeaderElection.validVoter",
+		election_trace(election, RULE_DIFFERENCE(15),
 			       "takes back any vote for a server that is no voter");
 		propose_first(election);
 	}
@@ -556,8 +564,12 @@ static void trace_start(const struct election *election)
 	else if (election_is_voteless(election))
 		election_trace(election, RULE_RIGHTS,
 			       "does not vote: this server's data gives it no vote");
+	else if (election->candidacy.abstain_until_ms != 0)
+		election_trace(election, RULE_RIGHTS, "abstains after a torn commit");
 	else if (election->candidacy.is_withdrawn)
-		election_trace(election, RULE_CANDIDACY, "lets other servers stand first");
+		election_trace(election, RULE_CANDIDACY,
+			       "lets other servers stand first: an attempt has failed, or its tree "
+			       "may be wrong");
 	else
 		election_trace(election, RULE_LOOK, "stands with epoch %lld and zxid 0x%llx",
 			       (long long)own->peer_epoch, (unsigned long long)own->zxid);
@@ -634,8 +646,10 @@ static void note_disk(struct election *election, struct election_peer *peer,
 		is_claimed && election->judge && election->judge(election->data, peer->sid, &claim);
 	if (!peer->is_stranger)
 		return;
-	election_trace(election, RULE_RIGHTS, "does not count server %lld: it has another history",
-		       (long long)peer->sid);
+	if (election_is_searching(election))
+		election_trace(election, RULE_RIGHTS,
+			       "does not count server %lld: it has another history",
+			       (long long)peer->sid);
 	peer->looking.is_present = false;
 	peer->received.is_present = false;
 	peer->out_of_election.is_present = false;

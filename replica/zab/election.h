@@ -27,12 +27,7 @@
  * each sid only the latest counts; what a connection may have lost is sent again when
  * there is a new one (election_set_reachable), and all at growing intervals.
  *
- * The wait at the end: Java waits finalizeWait (200 ms) for a better vote. Here
- * it ends as soon as every voter that can be reached has voted for the same;
- * who can't be reached is what the driver said (election_set_reachable). A voter that
- * is reachable or unknown, and silent, is waited for until finalizeWait is over.
- *
- * Where it differs from Java, beside that:
+ * Where it differs from Java:
  *  1. A member that cannot win, or that too few can follow, withdraws (candidacy.h).
  *  2. A leader is elected only after its own vote has come. A vote for a server that stays
  *     unheard is given up by a new round.
@@ -61,6 +56,13 @@
  *     ever.
  * 12. The configuration in a notification is adopted by zab, if at all, and the vote
  *     counts even if that can't be read. See newer_version.
+ * 13. Java always waits finalizeWait (200 ms) for a better vote. Here the wait ends as soon as all
+ *     voters agree, except those that the driver has reported as unreachable
+ *     (election_set_reachable).
+ * 14. A vote for a server that is no voter is not counted, but its later round is joined. Java
+ *     ignores the whole notification (FastLeaderElection.validVoter).
+ * 15. If the proposed server stops being a voter, the election returns to its first vote in the
+ *     same round. zab decides whether a new configuration also begins a new election.
  *
  * Invariants (election_check):
  *  1. round grows only

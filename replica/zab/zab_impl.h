@@ -100,7 +100,7 @@ struct zab {
 	enum zab_state state;
 	struct lead *lead;     /* NULL unless learners may connect to this server */
 	struct follow *follow; /* NULL unless it is FOLLOWING or OBSERVING */
-	struct zab_vote vote;  /* It has elected the leader. */
+	struct zab_vote vote;  /* the vote that elected the leader */
 	zxid_t known;          /* known to be committed, logged here or not */
 	bool may_deliver;      /* The epoch is known to be established. */
 	bool is_serving;

@@ -579,6 +579,21 @@ static void a_server_says_why_it_withdraws_and_why_it_follows(void **state)
 	tear_down(&f);
 }
 
+static void a_server_with_a_torn_log_says_that_it_waits_for_a_voter(void **state)
+{
+	struct fixture f;
+
+	set_up(&f, THREE, 1);
+	begin_to_trace(&f);
+	candidacy_abstain(&f.election, f.now_ms);
+	start(&f, 5, 1);
+	say(&f, 2, ZAB_LOOKING, vote_of(2, 9, 1), 1);
+	assert_reasons("election round 1: abstains after a torn commit (" RULE_RIGHTS ")\n"
+		       "election round 1: does not vote for server 2 yet: after a torn commit, it "
+		       "waits for missing voters or for the newest history (" RULE_RIGHTS ")\n");
+	tear_down(&f);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -605,6 +620,7 @@ int main(void)
 		cmocka_unit_test(both_configurations_must_agree_while_one_is_proposed),
 		cmocka_unit_test(each_step_of_an_election_has_a_reason_and_a_rule),
 		cmocka_unit_test(a_server_says_why_it_withdraws_and_why_it_follows),
+		cmocka_unit_test(a_server_with_a_torn_log_says_that_it_waits_for_a_voter),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
