@@ -214,7 +214,7 @@ static void describe(const struct zab *zab, struct ensemble_member *member)
 {
 	const struct contact *contact = contacts_get(zab, member->sid);
 	const struct learner *learner = leader_find_server(zab, member->sid);
-	bool follows = zab->is_serving && zab->state != ZAB_LEADING;
+	bool follows = zab->is_serving && zab->follow;
 
 	memcpy(member->version, contact->version, sizeof(member->version));
 	if (is_recent(zab, contact->history_ms))
@@ -360,10 +360,10 @@ static void take_own(const struct zab *zab, struct ensemble_view *view)
 	}
 	if (!zab->is_serving)
 		grade_without_leader(zab, view);
-	else if (zab->state == ZAB_LEADING)
-		grade_as_leader(zab, view);
-	else
+	else if (zab->follow)
 		grade_as_learner(zab, view);
+	else
+		grade_as_leader(zab, view);
 	if (view->since_ms == ENSEMBLE_NOT_KNOWN)
 		view->since_ms =
 			view->grade == zab->view.grade ? age_of(zab, zab->view.graded_ms) : 0;

@@ -121,7 +121,7 @@ struct zab {
 /* Return whether this is a follower that observers may follow. */
 static inline bool zab_is_master(const struct zab *zab)
 {
-	return zab->lead && zab->follow;
+	return zab->lead && zab->state == ZAB_FOLLOWING;
 }
 
 /* Appends go to the staged generation, if there is one. */
