@@ -9,6 +9,7 @@ EXTRA_DIST += \
 	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \
 	%D%/compared.py \
+	%D%/counts.py \
 	%D%/crowd.py \
 	%D%/damage.py \
 	%D%/damage.sh \
