@@ -35,7 +35,7 @@ enum rights_vote {
 	RIGHTS_VOTES,
 	RIGHTS_VOTES_LATE,         /* It first waits for the other voters (candidacy_abstain). */
 	RIGHTS_VOTES_IN_FORMATION, /* Only to form an ensemble (zab/formation.h). */
-	/* It also keeps the others from a formation, unless the operator tells them to begin. */
+	/* It is also an obstacle to a formation of the others (formation_obstacle). */
 	RIGHTS_NEVER_VOTES,
 };
 

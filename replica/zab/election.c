@@ -154,13 +154,13 @@ static void trace_refusal(const struct election *election, const struct election
 			       (long long)peer->sid);
 	else if (election->candidacy.abstain_until_ms != 0)
 		election_trace(election, RULE_RIGHTS,
-			       "does not vote for server %lld yet: after a torn commit, it waits "
-			       "for missing voters or for the newest history",
+			       "does not vote for server %lld yet: after a torn commit, this "
+			       "server waits for missing voters or for the newest history",
 			       (long long)vote->leader);
 	else
 		election_trace(election, RULE_CANDIDACY,
-			       "does not vote for server %lld: it has withdrawn, and votes neither "
-			       "for itself nor for an older history",
+			       "does not vote for server %lld: this server has withdrawn, and "
+			       "votes neither for itself nor for an older history",
 			       (long long)vote->leader);
 }
 

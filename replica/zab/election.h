@@ -60,9 +60,9 @@
  *     voters agree, except those that the driver has reported as unreachable
  *     (election_set_reachable).
  * 14. A vote for a server that is no voter is not counted, but its later round is joined. Java
- *     ignores the whole notification (FastLeaderElection.validVoter).
+ *     stays in its round (FastLeaderElection.validVoter).
  * 15. If the proposed server stops being a voter, the election returns to its first vote in the
- *     same round. zab decides whether a new configuration also begins a new election.
+ *     same round, and zab decides whether a new one begins. Java always restarts its election.
  *
  * Invariants (election_check):
  *  1. round grows only

@@ -588,9 +588,10 @@ static void a_server_with_a_torn_log_says_that_it_waits_for_a_voter(void **state
 	candidacy_abstain(&f.election, f.now_ms);
 	start(&f, 5, 1);
 	say(&f, 2, ZAB_LOOKING, vote_of(2, 9, 1), 1);
-	assert_reasons("election round 1: abstains after a torn commit (" RULE_RIGHTS ")\n"
-		       "election round 1: does not vote for server 2 yet: after a torn commit, it "
-		       "waits for missing voters or for the newest history (" RULE_RIGHTS ")\n");
+	assert_reasons(
+		"election round 1: abstains after a torn commit (" RULE_RIGHTS ")\n"
+		"election round 1: does not vote for server 2 yet: after a torn commit, this "
+		"server waits for missing voters or for the newest history (" RULE_RIGHTS ")\n");
 	tear_down(&f);
 }
 
