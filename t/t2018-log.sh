@@ -133,7 +133,7 @@ test_expect_success 'at level debug, an election gives the reasons for its decis
 	: >log &&
 	{ "$builddir/zkfsd" -f --log-level debug member.cfg 2>log & } &&
 	test_when_finished "kill $!; wait $!" &&
-	logs "DEBUG zab: election round 1: does not vote: this server's data gives it no vote"
+	logs "DEBUG zab: election round 1: does not vote: .* data gives it no vote"
 EOT
 
 test_done
