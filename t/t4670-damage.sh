@@ -63,17 +63,18 @@ test_expect_success 'the fourth damage in a day is reported and not repaired' - 
 	stop_zkfsd one
 EOT
 
+# The -wal and -shm files of a database may go away by themselves, after the shell has listed them.
 test_expect_success 'removed files come back within seconds, with the default settings' '
 	like_seed gone && start_zkfsd gone && is_filled gone 1 &&
-	rm gone/data/zkfs-1/state.db* gone/data/zkfs-1/tree.* gone/data/zkfs-1/log.1.0* &&
+	rm -f gone/data/zkfs-1/state.db* gone/data/zkfs-1/tree.* gone/data/zkfs-1/log.1.0* &&
 	soon_logs gone "was repaired" &&
 	kill_member gone && start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone
 '
 
 test_expect_success 'a stop right after a removal loses nothing' '
-	start_zkfsd gone && rm gone/data/zkfs-1/tree.* && stop_zkfsd gone &&
+	start_zkfsd gone && rm -f gone/data/zkfs-1/tree.* && stop_zkfsd gone &&
 	start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone &&
-	start_zkfsd gone && rm gone/data/zkfs-1/log.*.0* && stop_zkfsd gone &&
+	start_zkfsd gone && rm -f gone/data/zkfs-1/log.*.0* && stop_zkfsd gone &&
 	test_equal 3 "$(grep -c "was repaired" gone/log)"
 '
 
