@@ -41,12 +41,13 @@ test_expect_success 'three members serve' '
 test_skip_file_without OWN_VFS
 
 # Each write is logged everywhere before the next begins, so no two share a commit of the log.
+# Each limit has half a unit to spare for background work, so one more for every write exceeds it.
 test_expect_success 'a write through a follower is eight messages from the members, and sets no timer' '
 	counted <<-\END
 	writer = Writer(others[0])
-	with at_most(leader, calls=17.3, turns=4, timers=0, messages=4, wakes=2.1), \
-	        at_most(others[0], calls=16.3, turns=4, timers=0, messages=3, wakes=2.1), \
-	        at_most(others[1], calls=12.3, turns=3, timers=0, messages=1, wakes=2.1):
+	with at_most(leader, calls=17.5, turns=4.5, timers=0.5, messages=4.5, wakes=2.5), \
+	        at_most(others[0], calls=16.5, turns=4.5, timers=0.5, messages=3.5, wakes=2.5), \
+	        at_most(others[1], calls=12.5, turns=3.5, timers=0.5, messages=1.5, wakes=2.5):
 	    for _ in range(WRITES):
 	        writer.write()
 	        wait_until_logged([leader] + others, writer.zxid)
@@ -60,7 +61,7 @@ test_expect_success 'a write to the only voter is one message, and two turns of 
 	leader=$(leader) &&
 	counted <<-\END
 	writer = Writer(leader)
-	with at_most(leader, calls=10.3, turns=2, timers=0, messages=1, wakes=2.1):
+	with at_most(leader, calls=10.5, turns=2.5, timers=0.5, messages=1.5, wakes=2.5):
 	    for _ in range(WRITES):
 	        writer.write()
 	END
