@@ -29,7 +29,8 @@ void join_wait(struct join *join)
 	join->pending++;
 }
 
-void join_done(void *data, int error)
+/* If GCC inlines this, it ignores the count and warns of a use after free. */
+__attribute__((noinline)) void join_done(void *data, int error)
 {
 	struct join *join = data;
 	struct join done;

@@ -151,17 +151,13 @@ int store_db_run(struct store_db *db, const char *sql, struct error *ret_error)
 int store_db_prepare(struct store_db *db, const char *sql, sqlite3_stmt **ret_statement,
 		     struct error *ret_error)
 {
-	sqlite3_stmt *statement;
-	int code;
+	int code = sqlite3_prepare_v3(db->sqlite, sql, -1, SQLITE_PREPARE_PERSISTENT, ret_statement,
+				      NULL);
 
-	code = sqlite3_prepare_v3(db->sqlite, sql, -1, SQLITE_PREPARE_PERSISTENT, &statement, NULL);
 	/* Our own statements are right: a table or column that isn't there is damage. */
 	if (code == SQLITE_ERROR)
 		return store_db_damaged(db, ret_error, "%s", sqlite3_errmsg(db->sqlite));
-	if (code != SQLITE_OK)
-		return store_db_refuse(db, ret_error);
-	*ret_statement = statement;
-	return 0;
+	return code == SQLITE_OK ? 0 : store_db_refuse(db, ret_error);
 }
 
 int store_db_step(struct store_db *db, sqlite3_stmt *statement, struct error *ret_error)
