@@ -41,8 +41,9 @@ test_expect_success 'three members serve' '
 test_skip_file_without OWN_VFS
 
 # Each write is logged everywhere before the next begins, so no two share a commit of the log.
-# Each limit has half a unit to spare for background work, so one more for every write exceeds it.
-test_expect_success 'a write through a follower is eight messages from the members, and sets no timer' '
+# Each limit has half a unit to spare, and counts.py adds an allowance that grows with the time.
+# One more call for every write exceeds both, unless the machine needs over 6 ms for a write.
+test_expect_success 'a write through a follower is eight messages from the members, and needs no timer of its own' '
 	counted <<-\END
 	writer = Writer(others[0])
 	with at_most(leader, calls=17.5, turns=4.5, timers=0.5, messages=4.5, wakes=2.5), \

@@ -35,7 +35,7 @@ enum rights_vote {
 	RIGHTS_VOTES,
 	RIGHTS_VOTES_LATE,         /* It first waits for the other voters (candidacy_abstain). */
 	RIGHTS_VOTES_IN_FORMATION, /* Only to form an ensemble (zab/formation.h). */
-	/* It is also an obstacle to a formation of the others (formation_obstacle). */
+	/* It also blocks a formation, except by a server that may bootstrap (formation_right). */
 	RIGHTS_NEVER_VOTES,
 };
 

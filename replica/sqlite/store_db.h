@@ -92,6 +92,7 @@ int store_db_damaged(const struct store_db *db, struct error *ret_error, const c
 	__attribute__((format(printf, 3, 4)));
 
 int store_db_run(struct store_db *db, const char *sql, struct error *ret_error);
+/* On failure, *ret_statement is NULL. */
 int store_db_prepare(struct store_db *db, const char *sql, sqlite3_stmt **ret_statement,
 		     struct error *ret_error);
 
