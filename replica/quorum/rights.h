@@ -35,7 +35,7 @@ enum rights_vote {
 	RIGHTS_VOTES,
 	RIGHTS_VOTES_LATE,         /* It first waits for the other voters (candidacy_abstain). */
 	RIGHTS_VOTES_IN_FORMATION, /* Only to form an ensemble (zab/formation.h). */
-	/* It also blocks a formation, except by a server that may bootstrap (formation_right). */
+	/* It also keeps the others from forming an ensemble; formation_right has the exception. */
 	RIGHTS_NEVER_VOTES,
 };
 
