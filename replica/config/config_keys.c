@@ -26,16 +26,17 @@
 #define SYSTEM_LIST(text, field, words) \
 	{.name = text, .kind = CONFIG_LIST, .is_system = true, FIELD(field), .value = words}
 #define PROVIDER(name) "org.apache.zookeeper.server.auth." name "AuthenticationProvider"
+#define STORE_KEYS(prefix, field) \
+	SYSTEM_TEXT(prefix "location", field.file), \
+	SECRET_TEXT(prefix "password", field.password), \
+	SYSTEM_TEXT(prefix "passwordPath", field.password_file), \
+	IGNORED(prefix "type") /* the content tells */
 /* What ssl.* and ssl.quorum.* have in common. */
 #define TLS_KEYS(prefix, field) \
-	SYSTEM_TEXT(prefix "keyStore.location", field.key_store), \
-	SECRET_TEXT(prefix "keyStore.password", field.key_password), \
-	SYSTEM_TEXT(prefix "keyStore.passwordPath", field.key_password_file), \
-	IGNORED(prefix "keyStore.type"), /* the content tells */ \
-	SYSTEM_TEXT(prefix "trustStore.location", field.trust_store), \
-	SECRET_TEXT(prefix "trustStore.password", field.trust_password), \
-	SYSTEM_TEXT(prefix "trustStore.passwordPath", field.trust_password_file), \
-	IGNORED(prefix "trustStore.type"), \
+	STORE_KEYS(prefix "keyStore.", field.key_store), \
+	STORE_KEYS(prefix "trustStore.", field.trust_store), \
+	STORE_KEYS(prefix "client.keyStore.", field.client_key_store), \
+	STORE_KEYS(prefix "server.trustStore.", field.server_trust_store), \
 	SYSTEM_TEXT(prefix "protocol", field.protocol), \
 	SYSTEM_TEXT(prefix "enabledProtocols", field.enabled_protocols), \
 	SYSTEM_TEXT(prefix "ciphersuites", field.cipher_suites), \

@@ -25,12 +25,18 @@ static void declare_data(struct needs *needs, const char *key, const char *direc
 	free(databases);
 }
 
+static void declare_store(struct needs *needs, const char *what, const struct config_store *store)
+{
+	needs_add(needs, what, store->file);
+	needs_add(needs, "the password file", store->password_file);
+}
+
 static void declare_tls(struct needs *needs, const struct config_tls *tls)
 {
-	needs_add(needs, "the key store", tls->key_store);
-	needs_add(needs, "the password file", tls->key_password_file);
-	needs_add(needs, "the trust store", tls->trust_store);
-	needs_add(needs, "the password file", tls->trust_password_file);
+	declare_store(needs, "the key store", &tls->key_store);
+	declare_store(needs, "the trust store", &tls->trust_store);
+	declare_store(needs, "the key store", &tls->client_key_store);
+	declare_store(needs, "the trust store", &tls->server_trust_store);
 }
 
 void config_declare_needs(const struct config *config, struct needs *needs)

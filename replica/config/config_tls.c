@@ -19,14 +19,19 @@ void config_init_tls(struct config *config)
 	};
 }
 
+static void release_store(struct config_store *store)
+{
+	free(store->file);
+	free(store->password);
+	free(store->password_file);
+}
+
 static void release(struct config_tls *tls)
 {
-	free(tls->key_store);
-	free(tls->key_password);
-	free(tls->key_password_file);
-	free(tls->trust_store);
-	free(tls->trust_password);
-	free(tls->trust_password_file);
+	release_store(&tls->key_store);
+	release_store(&tls->trust_store);
+	release_store(&tls->client_key_store);
+	release_store(&tls->server_trust_store);
 	free(tls->protocol);
 	free(tls->enabled_protocols);
 	free(tls->cipher_suites);
@@ -49,15 +54,20 @@ static void forget_if_empty(char **text)
 	}
 }
 
+static void normalize_store(struct config_store *store)
+{
+	forget_if_empty(&store->file);
+	forget_if_empty(&store->password_file);
+	config_make_absolute(&store->file);
+	config_make_absolute(&store->password_file);
+}
+
 static void normalize(struct config_tls *tls)
 {
-	char **const files[] = {&tls->key_store, &tls->key_password_file, &tls->trust_store,
-				&tls->trust_password_file};
-
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		forget_if_empty(files[i]);
-		config_make_absolute(files[i]);
-	}
+	normalize_store(&tls->key_store);
+	normalize_store(&tls->trust_store);
+	normalize_store(&tls->client_key_store);
+	normalize_store(&tls->server_trust_store);
 	if (!*tls->client_auth) {
 		free(tls->client_auth);
 		tls->client_auth = mem_strdup("need");
@@ -85,11 +95,11 @@ static int check_clients(struct config *config, const char *key)
 	const struct config_tls *tls = &config->client_tls;
 	bool needs = strcasecmp(tls->client_auth, "need") == 0;
 
-	if (!tls->key_store)
+	if (!tls->key_store.file)
 		return config_fail_missing(config, key, "needs ssl.keyStore.location");
 	if (check_auth(config, "ssl.clientAuth", tls->client_auth) < 0)
 		return -EINVAL;
-	if (needs && !tls->trust_store)
+	if (needs && !tls->trust_store.file && !tls->server_trust_store.file)
 		return config_fail_missing(config, key,
 					   "needs ssl.trustStore.location to verify client "
 					   "certificates (or set ssl.clientAuth=none)");
@@ -99,9 +109,9 @@ static int check_clients(struct config *config, const char *key)
 /* Each server dials others, and is dialed. */
 static int check_quorum(struct config *config, const char *key)
 {
-	if (!config->quorum_tls.key_store)
+	if (!config->quorum_tls.key_store.file)
 		return config_fail_missing(config, key, "needs ssl.quorum.keyStore.location");
-	if (!config->quorum_tls.trust_store)
+	if (!config->quorum_tls.trust_store.file)
 		return config_fail_missing(config, key, "needs ssl.quorum.trustStore.location");
 	if (check_lists(config, &config->quorum_tls, "ssl.quorum.enabledProtocols",
 			"ssl.quorum.ciphersuites") < 0)

@@ -56,15 +56,20 @@ struct config_list {
 	size_t capacity;
 };
 
+/* A key store or a trust store. */
+struct config_store {
+	char *file; /* NULL: there is none */
+	char *password;
+	char *password_file;
+};
+
 /* ssl.* or ssl.quorum.*, as it is written; config_tls.c checks it, and tls_setup.h makes something
  * of it. */
 struct config_tls {
-	char *key_store;
-	char *key_password;
-	char *key_password_file;
-	char *trust_store;
-	char *trust_password;
-	char *trust_password_file;
+	struct config_store key_store;
+	struct config_store trust_store;
+	struct config_store client_key_store;   /* replaces key_store in outgoing connections */
+	struct config_store server_trust_store; /* replaces trust_store in incoming ones */
 	char *protocol;
 	char *enabled_protocols;
 	char *cipher_suites;

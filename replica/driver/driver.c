@@ -553,6 +553,9 @@ int driver_check(struct loop *loop, const struct config *config, struct buf *not
 		error = preflight_try_ports(loop, config, notes, ret_error);
 	if (error == 0)
 		check_https(driver);
+	if (error == 0 && driver->tls.unapplied)
+		error = error_set(ret_error, -EINVAL, "%s: the server would start without %s",
+				  config->file, driver->tls.unapplied);
 	release(driver);
 	return error;
 }

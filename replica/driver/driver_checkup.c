@@ -167,6 +167,20 @@ static void look_at_loopback(struct driver_checkup *checkup, struct ensemble_che
 	free(warning);
 }
 
+/* A warning is public, so the paths and reasons are only in the log. */
+static void look_at_tls(const struct tls_setup *tls, struct ensemble_checkup *result)
+{
+	char *warning;
+
+	if (!tls->unapplied)
+		return;
+	warning = mem_printf("The server could not apply %s. Its log has the reason and the "
+			     "effect. Correct that, and restart it.",
+			     tls->unapplied);
+	ensemble_add_warning(result, bytes_of_text("tls"), bytes_of_text(warning));
+	free(warning);
+}
+
 /* zkfs-backup(8) writes a number of hours to this file, and touches it after each backup. */
 static int64_t read_backup_due_s(const char *data_dir)
 {
@@ -202,6 +216,7 @@ static void examine(struct driver_checkup *checkup)
 		driver->repair->awaits_leader;
 	peers_duplicates_warn(&driver->peers->duplicates, loop_now_ms(driver->loop), &result);
 	look_at_loopback(checkup, &result);
+	look_at_tls(&driver->tls, &result);
 	if (driver->peers->move.due_ms != 0)
 		ensemble_add_warning(&result, bytes_of_text("port"),
 				     bytes_of_text(driver->peers->move.warning.text));

@@ -472,8 +472,8 @@ void driver_update_peers(struct driver *driver)
 static struct peers_tls tls_of(const struct driver *driver)
 {
 	return (struct peers_tls){
-		.context = driver->tls.quorum,
-		.dials = driver->config->quorum_has_tls,
+		.incoming = driver->tls.quorum,
+		.outgoing = driver->config->quorum_has_tls ? driver->tls.outgoing : NULL,
 		.takes_plain = driver->config->quorum_port_unification,
 	};
 }

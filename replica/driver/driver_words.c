@@ -29,6 +29,14 @@ static size_t count_possible_clients(const struct driver *driver)
 	       http_lendable_count(driver->ports->lenders[1]);
 }
 
+/* Either context may be NULL. */
+static int64_t first_expiry_s(const struct tls_context *one, const struct tls_context *other)
+{
+	int64_t one_s = tls_context_expiry_s(one), other_s = tls_context_expiry_s(other);
+
+	return one_s == 0 || (other_s != 0 && other_s < one_s) ? other_s : one_s;
+}
+
 void driver_monitor(const struct driver *driver, struct monitor *monitor)
 {
 	msec_t now_ms = loop_now_ms(driver->loop);
@@ -52,7 +60,8 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.insecure_visit_count = http_insecure_count(driver->measures->http),
 		.metrics = driver->metrics,
 		.certificates = {{"client", tls_context_expiry_s(driver->tls.clients)},
-				 {"quorum", tls_context_expiry_s(driver->tls.quorum)},
+				 {"quorum",
+				  first_expiry_s(driver->tls.quorum, driver->tls.outgoing)},
 				 {"http", tls_context_expiry_s(driver->tls.http)}},
 	};
 	driver_get_limit_counts(driver, monitor->limit_counts);

@@ -10,21 +10,31 @@
 struct tls_setup {
 	struct tls_context *clients; /* NULL: no port for them has TLS */
 	struct tls_context *quorum;  /* NULL: nor have those of servers */
+	/* For connections to other servers; it is `quorum` unless there are separate stores. */
+	struct tls_context *outgoing;
 	struct tls_context
 		*http;      /* NULL: none; another thread uses it, so ask only for its expiry */
 	const char **hosts; /* of the ensemble's servers, NULL behind the last */
+	char *unapplied;    /* the keys without which the server runs, with commas; NULL: none */
 };
 
+struct tls_file tls_setup_file(const struct config_store *store);
+
+/* Logs that the server runs without this setting, and adds the key to `unapplied`. */
+void tls_setup_note_unapplied(struct tls_setup *setup, const char *key, const char *why,
+			      const char *effect);
+
 /*
- * Reads the files. 0, or -EINVAL with a sentence. The config must outlive it.
+ * Reads the files. 0, or -EINVAL with a sentence; an unusable client key store or server trust
+ * store is only noted as unapplied. The config must outlive it.
  * Lists of revoked certificates are fetched by a worker of the loop; NULL: they are not.
  */
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
 		   struct error *ret_error);
 /*
- * For the AdminServer's port, by the keys of ssl.quorum.*, as in Apache's server. The certificates
- * that are there when a visitor comes count. As above. Call it once, before the thread of that loop
- * starts; the caller frees its reference.
+ * For the AdminServer's port, by the common stores of ssl.quorum.*, as in Apache's server. The
+ * certificates that are there when a visitor comes count. As above. Call it once, before the thread
+ * of that loop starts; the caller frees its reference.
  */
 int tls_setup_open_admin(struct tls_setup *setup, const struct config *config, struct loop *loop,
 			 struct tls_context **ret_context, struct error *ret_error);

@@ -9,8 +9,8 @@
 
 enum {
 	/*
-	 * For each context, of which a server has up to three. The pool of a member has more
-	 * threads than that, so that its SASL steps never wait for a responder.
+	 * For each context that fetches, of which a server has up to four. The pool of a member has
+	 * more threads than that, so that its SASL steps never wait for a responder.
 	 */
 	FETCHES_RUNNING_MAX = 4,
 	REFRESH_INTERVAL_MS = 2000,

@@ -77,8 +77,8 @@ static void dial(struct peer *peer, bool is_check)
 	const char *host = dialed_host(peer, &port);
 	struct conn_options options = wire_options;
 
-	if (!is_check && peer->peers->options.tls.dials)
-		options.tls = peer->peers->options.tls.context;
+	if (!is_check)
+		options.tls = peer->peers->options.tls.outgoing;
 	peer->dial = wire_new(peer->peers, peer);
 	peer->dial->is_check = is_check;
 	peer->dial->election_port = port;

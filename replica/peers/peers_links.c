@@ -704,7 +704,7 @@ struct peers_links *peers_links_new(struct loop *loop, const struct peers_links_
 		.output_size_max = options->output_size_max,
 		.output_kept_max = KEPT_SIZE_MAX,
 		.callbacks = &link_callbacks,
-		.tls = options->tls.dials ? options->tls.context : NULL,
+		.tls = options->tls.outgoing,
 	};
 	links->listen = peers_listen_new(loop, &links->dial_options, &options->tls,
 					 options->unknown_max, on_accept, links);

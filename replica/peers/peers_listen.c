@@ -163,7 +163,7 @@ struct peers_listen *peers_listen_new(struct loop *loop, const struct conn_optio
 
 	listen->loop = loop;
 	listen->options = *options;
-	listen->options.tls = tls->context;
+	listen->options.tls = tls->incoming;
 	listen->options.takes_plain = tls->takes_plain;
 	listen->options.pool = &listen->handshakes;
 	conn_pool_init(&listen->handshakes, unknown_max > 0 ? unknown_max : CONN_HANDSHAKES_MAX);

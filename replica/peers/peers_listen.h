@@ -37,9 +37,9 @@ void peers_places_find(struct loop *loop, struct peers_places *ret_places,
 
 /* TLS between servers (sslQuorum, portUnification). All zero: there is none. */
 struct peers_tls {
-	struct tls_context *context; /* NULL: there is none */
-	bool dials;                  /* what is dialed speaks it */
-	bool takes_plain;            /* who doesn't is taken, too */
+	struct tls_context *incoming; /* NULL: those connections are plain, as for the next */
+	struct tls_context *outgoing;
+	bool takes_plain; /* an incoming connection may be plain, too */
 };
 
 struct peers_listen;

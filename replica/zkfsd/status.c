@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "replica/config/configuration.h"
+#include "replica/driver/tls_setup.h"
 #include "replica/store/data_dir.h"
 #include "replica/zkfsd/run_as.h"
 #include "src/client/word.h"
@@ -19,11 +20,16 @@ enum { STATUS_FAILED = 1, STATUS_REFUSED = 2, TIMEOUT_MS = 10000, ANSWER_SIZE_MA
 static int open_tls(const struct config *config, struct tls_context **ret_tls,
 		    struct error *ret_error)
 {
-	const struct tls_file own = {.name = config->client_tls.key_store,
-				     .password = config->client_tls.key_password,
-				     .password_file = config->client_tls.key_password_file};
-	const struct tls_options options = {.key_store = own, .trusts_own_chain = true};
+	const struct config_tls *tls = &config->client_tls;
+	struct tls_options options = {.key_store = tls_setup_file(&tls->client_key_store),
+				      .trusted_key_store = tls_setup_file(&tls->key_store)};
 
+	if (options.key_store.name) {
+		if (tls_context_new(&options, ret_tls, ret_error) == 0)
+			return 0;
+		fprintf(stderr, "zkfsd: %s; using ssl.keyStore.location\n", ret_error->text);
+	}
+	options.key_store = options.trusted_key_store;
 	return tls_context_new(&options, ret_tls, ret_error);
 }
 

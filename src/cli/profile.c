@@ -68,18 +68,36 @@ static void print_warning(const char *sentence, void *data)
 	message_warn("%s", sentence);
 }
 
+/* The prefix ends in a dot. */
+static struct tls_file find_store(const struct profile *profile, const char *prefix)
+{
+	static const char *const suffixes[] = {"location", "password", "passwordPath"};
+	const char *values[3];
+
+	for (size_t i = 0; i < 3; i++) {
+		char *key = mem_printf("%s%s", prefix, suffixes[i]);
+
+		values[i] = find(profile, key);
+		free(key);
+	}
+	return (struct tls_file){
+		.name = values[0], .password = values[1], .password_file = values[2]};
+}
+
+/* As in Java, the client's own store does not inherit the password of the common one. */
+static struct tls_file find_key_store(const struct profile *profile)
+{
+	struct tls_file own = find_store(profile, "zookeeper.ssl.client.keyStore.");
+
+	return own.name ? own : find_store(profile, "zookeeper.ssl.keyStore.");
+}
+
 static int open_tls(struct profile *profile, struct error *ret_error)
 {
 	bool asks = is_true(profile, "zookeeper.ssl.ocsp", false);
 	const struct tls_options options = {
-		.key_store = {.name = find(profile, "zookeeper.ssl.keyStore.location"),
-			      .password = find(profile, "zookeeper.ssl.keyStore.password"),
-			      .password_file =
-				      find(profile, "zookeeper.ssl.keyStore.passwordPath")},
-		.trust_store = {.name = find(profile, "zookeeper.ssl.trustStore.location"),
-				.password = find(profile, "zookeeper.ssl.trustStore.password"),
-				.password_file =
-					find(profile, "zookeeper.ssl.trustStore.passwordPath")},
+		.key_store = find_key_store(profile),
+		.trust_store = find_store(profile, "zookeeper.ssl.trustStore."),
 		.protocols = find(profile, "zookeeper.ssl.enabledProtocols")
 				     ? find(profile, "zookeeper.ssl.enabledProtocols")
 				     : find(profile, "zookeeper.ssl.protocol"),
@@ -173,6 +191,7 @@ static const char *find_auth_file(const struct profile *profile)
 
 	if (profile->sources[0] == flags && !properties_find(flags, "zkcli.authfile") &&
 	    (properties_find(flags, "zookeeper.ssl.keyStore.location") ||
+	     properties_find(flags, "zookeeper.ssl.client.keyStore.location") ||
 	     properties_find(flags, "java.security.auth.login.config")))
 		return NULL;
 	return find(profile, "zkcli.authfile");

@@ -127,14 +127,27 @@ void tls_declare_system_cas(struct needs *needs)
 		       directories ? directories : X509_get_default_cert_dir());
 }
 
+static int trust_key_store(SSL_CTX *ssl, const struct tls_file *file, struct error *ret_error)
+{
+	struct credentials store = {0};
+	int error = read_store(file, &store, ret_error);
+
+	if (error == 0)
+		trust(ssl, store.certificates, NULL);
+	credentials_release(&store);
+	return error;
+}
+
 static int load_trust(SSL_CTX *ssl, const struct tls_options *options,
 		      struct credentials *ret_store, struct error *ret_error)
 {
 	const char *file = options->trust_store.name;
 	int error;
 
+	if (!file && options->trusted_key_store.name)
+		return trust_key_store(ssl, &options->trusted_key_store, ret_error);
 	if (!file) {
-		if (!options->trusts_own_chain)
+		if (!options->trusts_nobody)
 			(void)SSL_CTX_set_default_verify_paths(ssl); /* or nobody is trusted */
 		return 0;
 	}
@@ -292,8 +305,6 @@ static int load(struct tls_context *context, struct error *ret_error)
 		error = load_trust(ssl, options, &anchors, ret_error);
 	if (error < 0)
 		goto out;
-	if (options->trusts_own_chain)
-		trust(ssl, keys.certificates, NULL);
 	if (options->checks_revocation)
 		revocation_check_with(context->revocation, SSL_CTX_get_cert_store(ssl));
 	if (anchors.trusts_key_chain)
@@ -302,7 +313,7 @@ static int load(struct tls_context *context, struct error *ret_error)
 				"every certificate in it is trusted, unlike in Java; use a "
 				"separate file with only the CA",
 				options->trust_store.name));
-	if (sk_X509_num(anchors.trusted) == 0 &&
+	if (options->trust_store.name && sk_X509_num(anchors.trusted) == 0 &&
 	    options->client_certificate == TLS_CLIENT_MAY_HAVE_CERTIFICATE)
 		warn(context, mem_printf("trust store %s has no trusted entry, so no client "
 					 "certificate is accepted; add the CA with keytool "

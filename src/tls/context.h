@@ -41,7 +41,9 @@ struct tls_options {
 	const char
 		*key_file; /* PEM, where the key is in another file than its certificate; or NULL */
 	struct tls_file trust_store; /* none: the system's authorities */
-	bool trusts_own_chain;     /* all certificates of the key store, in place of the system's */
+	/* Without a trust store, either of these two replaces the system's authorities. */
+	struct tls_file trusted_key_store; /* all of its certificates are trusted */
+	bool trusts_nobody;
 	bool is_server;            /* options with which no client could connect are refused */
 	const char *protocols;     /* "TLSv1.2,TLSv1.3"; NULL: both */
 	const char *cipher_suites; /* by the names of RFCs, "TLS_AES_128_GCM_SHA256,..."; NULL:

@@ -12,7 +12,6 @@
 #define UNSUPPORTED   "Unsupported values"
 #define RANGES        "Values out of range"
 #define CONFLICTS     "Missing and conflicting settings"
-#define QUORUM_PREFIX "ssl.quorum."
 
 enum { ENTRIES_MAX = 1024, TEXT_SIZE_MAX = 128 };
 
@@ -96,16 +95,21 @@ static const struct entry *find_exactly(const char *name, const char *subsection
 	return NULL;
 }
 
-/* The page describes most of ssl.quorum.* by their counterparts in ssl.*. */
+/* The page describes most keys with these prefixes by their counterparts in ssl.*. */
 static const struct entry *find(const char *name, const char *subsection)
 {
+	static const char *const prefixes[] = {"ssl.quorum.", "ssl.client.", "ssl.server."};
 	const struct entry *entry = find_exactly(name, subsection);
 	char counterpart[TEXT_SIZE_MAX];
 
-	if (entry || !text_begins_with(name, QUORUM_PREFIX))
-		return entry;
-	(void)snprintf(counterpart, sizeof(counterpart), "ssl.%s", name + strlen(QUORUM_PREFIX));
-	return find_exactly(counterpart, subsection);
+	for (size_t i = 0; !entry && i < sizeof(prefixes) / sizeof(prefixes[0]); i++) {
+		if (!text_begins_with(name, prefixes[i]))
+			continue;
+		(void)snprintf(counterpart, sizeof(counterpart), "ssl.%s",
+			       name + strlen(prefixes[i]));
+		entry = find(counterpart, subsection);
+	}
+	return entry;
 }
 
 static const char *subsection_of(const struct config_key *key)
