@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='separate key stores and trust stores for the two ends of TLS, as in Apache 3.10'
+test_description='the TLS settings of Apache 3.10: separate stores for the two ends, and the default of ssl.crl'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/tls.sh"
@@ -93,7 +93,8 @@ test_expect_success 'it is reloaded' '
 # identity FLAG...: what the server knows of a zkcli with these flags.
 identity () {
 	CLIENT_JVMFLAGS="-Dzookeeper.client.secure=true -Dzookeeper.ssl.trustStore.location=tls/ca.pem $*" \
-		"$builddir/zkcli" -q -server "127.0.0.1:$secure_port" whoami | sed -n 's/^x509: //p'
+		"$builddir/zkcli" -q -timeout 2000 -server "127.0.0.1:$secure_port" whoami |
+		sed -n 's/^x509: //p'
 }
 
 test_expect_success "zkcli prefers the client's key store" '
@@ -135,6 +136,33 @@ test_expect_success "zkfsd --status shows the client's key, or else the common o
 	sed "/^clientPort/d" server/zoo.cfg >secure.cfg &&
 	"$builddir/zkfsd" --status secure.cfg &&
 	is_unapplied server ssl.client.keyStore.location
+'
+
+test_expect_success "the JVM's property for revocation is the default of both keys" '
+	make_certificate good && make_certificate revoked &&
+	openssl ca -config tls/ca.cnf -revoke tls/revoked.crt &&
+	openssl ca -config tls/ca.cnf -gencrl | cat tls/ca.pem - >tls/lists.pem &&
+	property=-Dcom.sun.net.ssl.checkRevocation=true &&
+	configure ssl.server.trustStore.location=tls/lists.pem &&
+	SERVER_JVMFLAGS=$property start_zkfsd server &&
+	admits good && ! admits revoked &&
+	SERVER_JVMFLAGS=$property "$builddir/zkfsd" --check server/zoo.cfg >out &&
+	test_grep ^ssl.quorum.crl=true out &&
+	for key in ssl.crl ssl.quorum.crl
+	do
+		SERVER_JVMFLAGS="-Dzookeeper.$key=false $property" \
+			"$builddir/zkfsd" --check server/zoo.cfg >out &&
+		test_equal $key=false "$(grep crl=false out)" || return 1
+	done
+'
+
+test_expect_success 'zkcli has the same default' '
+	configure ssl.keyStore.location=tls/revoked.pem && start_zkfsd server &&
+	set -- -Dzookeeper.ssl.keyStore.location=tls/good.pem \
+		-Dzookeeper.ssl.trustStore.location=tls/lists.pem $property &&
+	test_equal CN=good,O=Example "$(identity "$@" -Dzookeeper.ssl.crl=false)" &&
+	test_equal "" "$(identity "$@" 2>err)" &&
+	test_grep "certificate revoked" err
 '
 
 test_expect_success FUSE "a node's mount needs a certificate that the server's trust store accepts" '

@@ -220,7 +220,7 @@ static const struct config_key keys[] = {
 	ABSENT("java.security.properties", "", JAVA_TLS),
 	ABSENT("javax.net.ssl.*", "", JAVA_TLS),
 	ABSENT("jdk.tls.*", "", JAVA_TLS),
-	ABSENT("com.sun.net.ssl.checkRevocation", "false", "use ssl.crl or ssl.ocsp"),
+	SYSTEM_BOOLEAN("com.sun.net.ssl.checkRevocation", checks_revocation, CONFIG_IF_TRUE),
 
 	/* ... the disk: this store has its own ways */
 	SYSTEM_BOOLEAN("datadir.autocreate", data_dir_autocreate, CONFIG_IF_TRUE),
@@ -317,6 +317,7 @@ static const struct config_key keys[] = {
 #define SYSTEM_PREFIX "zookeeper."
 
 enum { KEY_COUNT = sizeof(keys) / sizeof(keys[0]) };
+_Static_assert((int)KEY_COUNT <= CONFIG_KEYS_MAX, "struct config has a flag for each key");
 
 static bool matches(const struct config_key *key, const char *name)
 {
@@ -348,6 +349,11 @@ const struct config_key *config_key_find(const char *name)
 const struct config_key *config_key_at(size_t index)
 {
 	return index < KEY_COUNT ? &keys[index] : NULL;
+}
+
+size_t config_key_index(const struct config_key *key)
+{
+	return (size_t)(key - keys);
 }
 
 /* ---- typing mistakes ---- */

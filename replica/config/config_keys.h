@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 /*
- * Every key that ZooKeeper 3.9 knows, and what is done with it here:
+ * Every key that ZooKeeper 3.10 knows, and what is done with it here:
  *
  *	NUMBER	an int of struct config, within bounds
  *	LONG	an int64_t
@@ -77,6 +77,7 @@ const struct config_key *config_key_find(const char *name);
 
 /* All of them, in the order of the table; NULL behind the last. */
 const struct config_key *config_key_at(size_t index);
+size_t config_key_index(const struct config_key *key);
 
 /* The known key that was probably meant by a name that nobody knows; NULL if none is like it. */
 const char *config_key_guess(const char *name);

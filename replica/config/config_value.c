@@ -313,6 +313,13 @@ void config_warn_unknown(struct config *config, const struct place *place)
 		    guess ? guess : "", guess ? " meant?)" : "");
 }
 
+bool config_is_given(const struct config *config, const char *name)
+{
+	const struct config_key *key = config_key_find(name);
+
+	return key && config->is_key_given[config_key_index(key)];
+}
+
 int config_set(struct config *config, const struct place *place, const char *value)
 {
 	const struct config_key *key = config_key_find(place->key);
@@ -321,6 +328,7 @@ int config_set(struct config *config, const struct place *place, const char *val
 		config_warn_unknown(config, place);
 		return 0;
 	}
+	config->is_key_given[config_key_index(key)] = true;
 	switch (key->kind) {
 	case CONFIG_NUMBER:
 		return set_number(config, key, place, value);

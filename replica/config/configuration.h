@@ -37,6 +37,7 @@ enum {
 	CONFIG_SERVERS_MAX = 255, /* members of an ensemble */
 	CONFIG_GROUPS_MAX = 64,
 	CONFIG_WARNINGS_MAX = 64,
+	CONFIG_KEYS_MAX = 512,      /* rows of the table in config_keys.c */
 	CONFIG_SHARE_ONE = 1000000, /* shares are in millionths */
 };
 
@@ -112,6 +113,7 @@ struct config {
 	bool quorum_has_tls;          /* sslQuorum: what is dialed */
 	bool quorum_port_unification; /* the ports between servers take both */
 	struct config_tls quorum_tls; /* ssl.quorum.* */
+	bool checks_revocation;       /* the default of ssl.crl and ssl.quorum.crl */
 	int listen_backlog;           /* -1: the system's */
 	int max_client_cnxns;         /* of one address, 0 or less: any number */
 	int max_cnxns;                /* of all, 0 or less: any number */
@@ -279,6 +281,7 @@ struct config {
 	size_t group_count;
 	int64_t myid; /* -1: there is no myid file */
 
+	bool is_key_given[CONFIG_KEYS_MAX]; /* by config_key_index */
 	char *warnings[CONFIG_WARNINGS_MAX];
 	size_t warning_count;
 	char *unknown_keys; /* NULL: none; where they stand, and what they are like */

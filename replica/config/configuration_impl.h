@@ -35,6 +35,9 @@ bool config_parse_id(const char *text, int64_t *ret_id);
 /* Takes the value of a key that is no server, group or weight. 0 or -EINVAL. */
 int config_set(struct config *config, const struct place *place, const char *value);
 
+/* Has the file or a -D option set this key, even to its default? False for an unknown key. */
+bool config_is_given(const struct config *config, const char *name);
+
 /* What the keys of authentication say together. 0 or -EINVAL. */
 int config_check_identity(struct config *config);
 /* The JAAS file, once: its sections are those that the keys name. 0 or -EINVAL. */

@@ -23,6 +23,7 @@ static const struct key {
 	{"jute.maxbuffer", TEXT},
 	{"java.security.auth.login.config", PATH},
 	{"java.security.krb5.conf", PATH},
+	{"com.sun.net.ssl.checkRevocation", BOOLEAN},
 	{"zookeeper.client.secure", BOOLEAN},
 	{"zookeeper.sasl.client", BOOLEAN},
 	{"zookeeper.sasl.client.username", TEXT},

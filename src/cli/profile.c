@@ -95,6 +95,7 @@ static struct tls_file find_key_store(const struct profile *profile)
 static int open_tls(struct profile *profile, struct error *ret_error)
 {
 	bool asks = is_true(profile, "zookeeper.ssl.ocsp", false);
+	bool jvm_checks = is_true(profile, "com.sun.net.ssl.checkRevocation", false);
 	const struct tls_options options = {
 		.key_store = find_key_store(profile),
 		.trust_store = find_store(profile, "zookeeper.ssl.trustStore."),
@@ -103,7 +104,7 @@ static int open_tls(struct profile *profile, struct error *ret_error)
 				     : find(profile, "zookeeper.ssl.protocol"),
 		.cipher_suites = find(profile, "zookeeper.ssl.ciphersuites"),
 		.checks_server_host = is_true(profile, "zookeeper.ssl.hostnameVerification", true),
-		.checks_revocation = asks || is_true(profile, "zookeeper.ssl.crl", false),
+		.checks_revocation = asks || is_true(profile, "zookeeper.ssl.crl", jvm_checks),
 		.asks_responders = asks,
 		.fetch = fetch_now,
 		.ask = ask_now,
