@@ -4,6 +4,7 @@
 
 #include "replica/config/configuration_impl.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 
 static const char *const without_port[] = {
 	"org.apache.zookeeper.metrics.impl.DefaultMetricsProvider",
@@ -32,6 +33,22 @@ static void check_provider(struct config *config)
 		    "has no effect in this version: %s is not available; use /metrics of the "
 		    "AdminServer",
 		    provider);
+}
+
+/* As in PrometheusMetricsProvider, -1 means no port, and HTTPS replaces the default plain port. */
+static void choose_metrics_ports(struct config *config)
+{
+	struct config_http *http = &config->http;
+	const char *text = http->metrics_https_text;
+	int64_t port;
+
+	if (!text || !*text || strcmp(text, "-1") == 0)
+		return;
+	http->has_metrics_https = true;
+	http->metrics_https_port =
+		number_parse(text, NUMBER_SIGN, 0, UINT16_MAX, &port) ? (int)port : -1;
+	if (!config_is_given(config, "metricsProvider.httpPort"))
+		http->metrics_port = -1;
 }
 
 /* Only TLS has certificates. */
@@ -79,8 +96,10 @@ void config_check_http(struct config *config)
 	check_provider(config);
 	if (config->http.is_enabled)
 		check_address(config, "admin.serverAddress", config->http.address);
-	if (config_has_metrics_port(config))
+	if (config_has_metrics_port(config)) {
 		check_address(config, "metricsProvider.httpHost", config->http.metrics_address);
+		choose_metrics_ports(config);
+	}
 	if (config->http.is_enabled && config->http.needs_certificates && !config->http.needs_tls)
 		check_certificates(config);
 }

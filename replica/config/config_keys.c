@@ -11,6 +11,8 @@
 	{.name = text, .kind = CONFIG_NUMBER, FIELD(field), .min = low, .max = high}
 #define BOOLEAN(text, field) \
 	{.name = text, .kind = CONFIG_BOOLEAN, .reading = CONFIG_STRICT, FIELD(field)}
+#define LENIENT_BOOLEAN(text, field) \
+	{.name = text, .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE, FIELD(field)}
 #define TEXT(text, field) {.name = text, .kind = CONFIG_TEXT, FIELD(field)}
 #define SYSTEM_NUMBER(text, field, low, high) \
 	{.name = text, .kind = CONFIG_NUMBER, .is_system = true, FIELD(field), .min = low, .max = high}
@@ -57,9 +59,10 @@
 	{.name = text, .kind = CONFIG_ABSENT, .reading = how, .is_system = true, .value = values, \
 	 .instead = what}
 #define REFUSED(text) {.name = text, .kind = CONFIG_REFUSED, .is_system = true}
-#define PLAIN_METRICS \
-	"the metrics port has no TLS; remove metricsProvider.className, and use /metrics with " \
-	"admin.forceHttps=true"
+#define METRICS_STORE_KEYS(prefix, field) \
+	TEXT(prefix "location", field.file), \
+	{.name = prefix "password", .kind = CONFIG_TEXT, .is_secret = true, FIELD(field.password)}, \
+	IGNORED(prefix "type")
 #define JAVA_TLS "TLS follows only the keys ssl.* and OpenSSL's configuration"
 
 enum { PORT_MAX = 65535, TICKS_MAX = 1000000 };
@@ -96,13 +99,17 @@ static const struct config_key keys[] = {
 	ABSENT("oraclePath", "", "a quorum is always a majority; no oracle is used"),
 	TEXT("metricsProvider.className", http.metrics_provider),
 	TEXT("metricsProvider.httpHost", http.metrics_address),
-	NUMBER("metricsProvider.httpPort", http.metrics_port, 0, PORT_MAX),
-	{.name = "metricsProvider.exportJvmInfo", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
-	 FIELD(http.has_process_metrics)},
-	{.name = "metricsProvider.exportNamespaces", .kind = CONFIG_BOOLEAN, .reading = CONFIG_IF_TRUE,
-	 FIELD(http.has_namespace_metrics)},
-	ABSENT("metricsProvider.httpsPort", "", PLAIN_METRICS),
-	ABSENT("metricsProvider.ssl.*", "", PLAIN_METRICS),
+	NUMBER("metricsProvider.httpPort", http.metrics_port, -1, PORT_MAX),
+	LENIENT_BOOLEAN("metricsProvider.exportJvmInfo", http.has_process_metrics),
+	LENIENT_BOOLEAN("metricsProvider.exportNamespaces", http.has_namespace_metrics),
+	TEXT("metricsProvider.httpsPort", http.metrics_https_text), /* no value stops a start */
+	METRICS_STORE_KEYS("metricsProvider.ssl.keyStore.", http.metrics_tls.key_store),
+	METRICS_STORE_KEYS("metricsProvider.ssl.trustStore.", http.metrics_tls.trust_store),
+	TEXT("metricsProvider.ssl.enabledProtocols", http.metrics_tls.enabled_protocols),
+	TEXT("metricsProvider.ssl.ciphersuites", http.metrics_tls.cipher_suites),
+	LENIENT_BOOLEAN("metricsProvider.ssl.need.client.auth", http.metrics_need_certificates),
+	LENIENT_BOOLEAN("metricsProvider.ssl.want.client.auth", http.metrics_want_certificates),
+	ABSENT("metricsProvider.ssl.*", "", NULL),
 	IGNORED("metricsProvider.*"),
 	IGNORED("autopurge.snapRetainCount"),
 	IGNORED("autopurge.purgeInterval"),

@@ -49,6 +49,7 @@ void config_declare_needs(const struct config *config, struct needs *needs)
 	needs_add(needs, "the configuration", members);
 	declare_tls(needs, &config->client_tls);
 	declare_tls(needs, &config->quorum_tls);
+	declare_tls(needs, &config->http.metrics_tls);
 	needs_add(needs, "the JAAS file", config_jaas_path(config));
 	needs_add_list(needs, "the Kerberos configuration", config->kerberos_file);
 	kerberos_files_declare_section(needs, config->client_login);

@@ -42,6 +42,7 @@ void config_release_tls(struct config *config)
 {
 	release(&config->client_tls);
 	release(&config->quorum_tls);
+	release(&config->http.metrics_tls);
 	free(config->secure_client_port_address);
 }
 
@@ -68,7 +69,7 @@ static void normalize(struct config_tls *tls)
 	normalize_store(&tls->trust_store);
 	normalize_store(&tls->client_key_store);
 	normalize_store(&tls->server_trust_store);
-	if (!*tls->client_auth) {
+	if (tls->client_auth && !*tls->client_auth) {
 		free(tls->client_auth);
 		tls->client_auth = mem_strdup("need");
 	}
@@ -140,6 +141,7 @@ int config_check_tls(struct config *config)
 
 	normalize(&config->client_tls);
 	normalize(&config->quorum_tls);
+	normalize(&config->http.metrics_tls);
 	if (!config_is_given(config, "ssl.crl"))
 		config->client_tls.checks_revocation = config->checks_revocation;
 	if (!config_is_given(config, "ssl.quorum.crl"))

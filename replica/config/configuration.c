@@ -716,6 +716,8 @@ void config_init(struct config *config)
 			 .takes_snapshots = true,
 			 .snapshot_interval_ms = 300000,
 			 .metrics_port = 7000,
+			 .metrics_need_certificates = true,
+			 .metrics_want_certificates = true,
 			 .has_process_metrics = true},
 		.leader_serves = true,
 		.peer_connect_timeout_ms = 5000,
@@ -767,6 +769,7 @@ void config_release(struct config *config)
 	free(config->http.command_url);
 	free(config->http.metrics_provider);
 	free(config->http.metrics_address);
+	free(config->http.metrics_https_text);
 	free(config->enforced_schemes);
 	free(config->super_digest);
 	free(config->digest_algorithm);

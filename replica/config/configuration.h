@@ -226,7 +226,13 @@ struct config {
 		int snapshot_interval_ms; /* between two, either way */
 		char *metrics_provider;   /* a Java class, by which a port for metrics is wanted */
 		char *metrics_address;
-		int metrics_port;
+		int metrics_port;         /* for plain HTTP; -1: none */
+		char *metrics_https_text; /* metricsProvider.httpsPort */
+		bool has_metrics_https;
+		int metrics_https_port;        /* -1: that text is not a port */
+		struct config_tls metrics_tls; /* only the common stores, protocols and suites */
+		bool metrics_need_certificates;
+		bool metrics_want_certificates;
 		bool has_process_metrics;
 		bool has_namespace_metrics;
 	} http;

@@ -65,7 +65,8 @@ struct descriptors descriptors_plan(const struct config *config, size_t member_c
 	/* All members may connect at the same moment. */
 	int64_t unknown = number_min(number_max(limit / UNKNOWN_PEER_SHARE, (int64_t)member_count),
 				     CONN_HANDSHAKES_MAX);
-	int http_port_count = config->http.is_enabled + config_has_metrics_port(config);
+	int http_port_count = config->http.is_enabled + config->http.has_metrics_https +
+			      (config_has_metrics_port(config) && config->http.metrics_port >= 0);
 	int64_t rest = limit - count_own_files(config, member_count, unknown) -
 		       http_port_count * http - sessionless - LOCAL_COUNT - OWN_COUNT;
 	size_t sockets = (size_t)(number_max(rest, CLIENT_COUNT_MIN) + sessionless);

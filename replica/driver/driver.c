@@ -523,21 +523,6 @@ static int create(struct loop *loop, const struct config *config, struct driver 
 	return 0;
 }
 
-/* A start goes on without HTTP, with the same warning. */
-static void check_https(struct driver *driver)
-{
-	const struct config_http *http = &driver->config->http;
-	struct tls_context *context;
-	struct error why;
-
-	if (!http->is_enabled || !(http->needs_tls || http->takes_tls))
-		return;
-	if (tls_setup_open_admin(&driver->tls, driver->config, NULL, &context, &why) < 0)
-		log_warn("http", "%s; the server would start without the AdminServer", why.text);
-	else
-		tls_context_free(context);
-}
-
 int driver_check(struct loop *loop, const struct config *config, struct buf *notes,
 		 struct error *ret_error)
 {
@@ -552,7 +537,7 @@ int driver_check(struct loop *loop, const struct config *config, struct buf *not
 	if (error == 0)
 		error = preflight_try_ports(loop, config, notes, ret_error);
 	if (error == 0)
-		check_https(driver);
+		driver_check_admin(driver);
 	if (error == 0 && driver->tls.unapplied)
 		error = error_set(ret_error, -EINVAL, "%s: the server would start without %s",
 				  config->file, driver->tls.unapplied);

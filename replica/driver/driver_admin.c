@@ -223,12 +223,20 @@ static char *read_file_text(const struct config *config)
 	return copy;
 }
 
-static int open_tls(struct loop *loop, void *data, struct tls_context **ret_context,
-		    struct error *ret_error)
+static int open_admin_tls(struct loop *loop, void *data, struct tls_context **ret_context,
+			  struct error *ret_error)
 {
 	struct driver *driver = data;
 
 	return tls_setup_open_admin(&driver->tls, driver->config, loop, ret_context, ret_error);
+}
+
+static int open_metrics_tls(struct loop *loop, void *data, struct tls_context **ret_context,
+			    struct error *ret_error)
+{
+	struct driver *driver = data;
+
+	return tls_setup_open_metrics(&driver->tls, driver->config, loop, ret_context, ret_error);
 }
 
 static struct admin_rules rules_of(const struct config *config)
@@ -241,33 +249,106 @@ static struct admin_rules rules_of(const struct config *config)
 	};
 }
 
-/* A port that is taken is no reason to leave clients alone. */
-static struct http *open_port(struct driver *driver, const char *what, const char *host, int port,
-			      const struct http_events *port_events)
+/* The options of a port without TLS. */
+static struct http_options options_of(struct driver *driver, const char *host, int port)
 {
-	const struct config_http *config = &driver->config->http;
-	bool has_tls = port_events == &events && (config->needs_tls || config->takes_tls);
-	const struct http_options options = {
+	return (struct http_options){
 		.host = host,
 		.port = port,
-		.idle_timeout_ms = config->idle_timeout_ms,
+		.idle_timeout_ms = driver->config->http.idle_timeout_ms,
 		.descriptors_max = descriptors_plan(driver->config, driver->servers.count).http_max,
 		.metrics = driver->metrics,
 		.rules = rules_of(driver->config),
-		.open_tls = has_tls ? open_tls : NULL,
 		.tls_data = driver,
-		.takes_plain = !config->needs_tls,
+		.takes_plain = true,
 	};
+}
+
+static void log_port(const struct http *http, const char *what, const char *host)
+{
+	log_info("http", "serves %s at port %d of %s", what, http_port(http),
+		 address_is_any(host) ? "all addresses" : host);
+}
+
+/* A port that is taken is no reason to leave clients alone. */
+static struct http *open_port(struct driver *driver, const char *what,
+			      const struct http_options *options,
+			      const struct http_events *port_events)
+{
 	struct http *http = NULL;
 	struct error why;
 
-	if (http_open(driver->loop, &options, port_events, driver, &http, &why) < 0) {
+	if (http_open(driver->loop, options, port_events, driver, &http, &why) < 0) {
 		log_warn("http", "%s; continuing without %s", why.text, what);
 		return NULL;
 	}
-	log_info("http", "serves %s at port %d of %s", what, http_port(http),
-		 address_is_any(options.host) ? "all addresses" : options.host);
+	log_port(http, what, options->host);
 	return http;
+}
+
+static void open_admin_port(struct driver *driver)
+{
+	const struct config_http *config = &driver->config->http;
+	struct http_options options = options_of(driver, config->address, config->port);
+
+	if (config->needs_tls || config->takes_tls)
+		options.open_tls = open_admin_tls;
+	options.takes_plain = !config->needs_tls;
+	driver->admin->http =
+		open_port(driver, "the AdminServer (admin.serverPort)", &options, &events);
+}
+
+static void give_up_secure_metrics(struct driver *driver, const struct error *why)
+{
+	tls_setup_note_unapplied(&driver->tls, "metricsProvider.httpsPort", why->text,
+				 "that port is not served with HTTPS");
+}
+
+/* If both keys name one port, it takes both protocols. Returns whether it serves plain HTTP. */
+static bool open_secure_metrics(struct driver *driver)
+{
+	const struct config_http *config = &driver->config->http;
+	struct http_options options =
+		options_of(driver, config->metrics_address, config->metrics_https_port);
+	struct error why;
+
+	options.open_tls = open_metrics_tls;
+	options.takes_plain = config->metrics_port == config->metrics_https_port;
+	if (http_open(driver->loop, &options, &metrics_events, driver,
+		      &driver->admin->secure_metrics, &why) < 0) {
+		give_up_secure_metrics(driver, &why);
+		return false;
+	}
+	log_port(driver->admin->secure_metrics, "metrics (metricsProvider.httpsPort)",
+		 options.host);
+	return options.takes_plain;
+}
+
+static void open_metrics_ports(struct driver *driver)
+{
+	const struct config_http *config = &driver->config->http;
+	const struct http_options options =
+		options_of(driver, config->metrics_address, config->metrics_port);
+	bool serves_plain = config->has_metrics_https && open_secure_metrics(driver);
+
+	if (config->metrics_port >= 0 && !serves_plain)
+		driver->admin->metrics = open_port(driver, "metrics (metricsProvider.httpPort)",
+						   &options, &metrics_events);
+}
+
+void driver_check_admin(struct driver *driver)
+{
+	const struct config_http *config = &driver->config->http;
+	struct tls_context *admin = NULL, *metrics = NULL;
+	struct error why;
+
+	if (config->is_enabled && (config->needs_tls || config->takes_tls) &&
+	    open_admin_tls(NULL, driver, &admin, &why) < 0)
+		log_warn("http", "%s; the server would start without the AdminServer", why.text);
+	if (config->has_metrics_https && open_metrics_tls(NULL, driver, &metrics, &why) < 0)
+		give_up_secure_metrics(driver, &why);
+	tls_context_free(admin);
+	tls_context_free(metrics);
 }
 
 static void look_for_events(struct driver *driver, msec_t now_ms)
@@ -309,16 +390,13 @@ void driver_open_admin(struct driver *driver)
 	(void)uv_timer_init(&driver->loop->uv, &driver->admin->clock); /* always 0 */
 	driver->admin->clock.data = driver;
 	if (config->is_enabled)
-		driver->admin->http = open_port(driver, "the AdminServer (admin.serverPort)",
-						config->address, config->port, &events);
+		open_admin_port(driver);
 	driver->measures->http = driver->admin->http;
 	if (driver->admin->http) /* it has a callback */
 		(void)uv_timer_start(&driver->admin->clock, on_clock, TREND_INTERVAL_MS,
 				     TREND_INTERVAL_MS);
 	if (config_has_metrics_port(driver->config))
-		driver->admin->metrics =
-			open_port(driver, "metrics (metricsProvider.httpPort)",
-				  config->metrics_address, config->metrics_port, &metrics_events);
+		open_metrics_ports(driver);
 	driver->ports->lenders[0] = driver->admin->http;
 	driver->ports->lenders[1] = driver->admin->metrics;
 }
@@ -338,6 +416,7 @@ void driver_close_admin(struct driver *driver)
 	driver->ports->lenders[0] = driver->ports->lenders[1] = NULL;
 	http_close(driver->admin->http);
 	http_close(driver->admin->metrics);
+	http_close(driver->admin->secure_metrics);
 	transfer_free(driver->admin->transfer);
 	driver_checkup_free(driver->admin->checkup);
 	free(driver->admin->file_text);

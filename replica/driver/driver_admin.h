@@ -9,7 +9,8 @@
 /* This is shared by driver_admin.c, driver_view.c and driver_checkup.c. */
 struct driver_admin {
 	struct http *http;
-	struct http *metrics; /* the port for metrics alone */
+	struct http *metrics;        /* the port for metrics alone */
+	struct http *secure_metrics; /* the same with HTTPS */
 	struct transfer *transfer;
 	struct driver_checkup *checkup;
 	struct trend trend;
@@ -37,6 +38,8 @@ void driver_checkup_free(struct driver_checkup *checkup);
 
 /* A port that can't be opened is only a warning. */
 void driver_open_admin(struct driver *driver);
+/* For a check without a start: reads the stores of HTTPS, and warns as a start would. */
+void driver_check_admin(struct driver *driver);
 void driver_close_admin(struct driver *driver); /* idempotent */
 /* Call it when a thread has woken the loop. It continues the transfer of a snapshot. */
 void driver_update_admin(struct driver *driver);

@@ -62,7 +62,7 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.certificates = {{"client", tls_context_expiry_s(driver->tls.clients)},
 				 {"quorum",
 				  first_expiry_s(driver->tls.quorum, driver->tls.outgoing)},
-				 {"http", tls_context_expiry_s(driver->tls.http)}},
+				 {"http", first_expiry_s(driver->tls.http, driver->tls.metrics)}},
 	};
 	driver_get_limit_counts(driver, monitor->limit_counts);
 	monitor_look(monitor, driver->replica);

@@ -37,7 +37,8 @@ static const char *protocols_of(const struct config_tls *tls)
 }
 
 /* The options of a server with the common stores. */
-static struct tls_options options_of(const struct config_tls *tls)
+static struct tls_options options_of(const struct config_tls *tls,
+				     enum tls_client_certificate asked)
 {
 	return (struct tls_options){
 		.is_server = true,
@@ -45,7 +46,7 @@ static struct tls_options options_of(const struct config_tls *tls)
 		.trust_store = tls_setup_file(&tls->trust_store),
 		.protocols = protocols_of(tls),
 		.cipher_suites = tls->cipher_suites,
-		.client_certificate = what_is_asked(tls),
+		.client_certificate = asked,
 		.checks_server_host = tls->checks_server_host,
 		.checks_client_host = tls->checks_server_host && tls->checks_client_host,
 		/* As in Java: without an answer lists count, whether they are switched on or not.
@@ -76,7 +77,7 @@ static int open_incoming(struct tls_setup *setup, const struct config_tls *tls, 
 			 const char *const *hosts, struct loop *loop,
 			 struct tls_context **ret_context, struct error *ret_error)
 {
-	struct tls_options options = options_of(tls);
+	struct tls_options options = options_of(tls, what_is_asked(tls));
 	struct error why;
 	int error;
 
@@ -125,7 +126,7 @@ static int open_clients(struct tls_setup *setup, const struct config_tls *tls, s
 static int open_outgoing(struct tls_setup *setup, const struct config_tls *tls, struct loop *loop,
 			 struct error *ret_error)
 {
-	struct tls_options options = options_of(tls);
+	struct tls_options options = options_of(tls, TLS_CLIENT_IS_NOT_ASKED);
 	struct error why;
 	int error;
 
@@ -204,10 +205,10 @@ int tls_setup_open(struct tls_setup *setup, const struct config *config, struct 
 int tls_setup_open_admin(struct tls_setup *setup, const struct config *config, struct loop *loop,
 			 struct tls_context **ret_context, struct error *ret_error)
 {
-	struct tls_options options = options_of(&config->quorum_tls);
+	struct tls_options options = options_of(&config->quorum_tls, TLS_CLIENT_IS_NOT_ASKED);
 
-	options.client_certificate = config->http.needs_certificates ? TLS_CLIENT_NEEDS_CERTIFICATE
-								     : TLS_CLIENT_IS_NOT_ASKED;
+	if (config->http.needs_certificates)
+		options.client_certificate = TLS_CLIENT_NEEDS_CERTIFICATE;
 	options.checks_client_host = false;
 	options.renews = true;
 	if (!options.key_store.name)
@@ -223,12 +224,40 @@ int tls_setup_open_admin(struct tls_setup *setup, const struct config *config, s
 	return 0;
 }
 
+int tls_setup_open_metrics(struct tls_setup *setup, const struct config *config, struct loop *loop,
+			   struct tls_context **ret_context, struct error *ret_error)
+{
+	const struct config_http *http = &config->http;
+	struct tls_options options = options_of(&http->metrics_tls, TLS_CLIENT_IS_NOT_ASKED);
+
+	options.renews = true;
+	if (http->metrics_need_certificates)
+		options.client_certificate = TLS_CLIENT_NEEDS_CERTIFICATE;
+	else if (http->metrics_want_certificates && options.trust_store.name)
+		options.client_certificate = TLS_CLIENT_MAY_HAVE_CERTIFICATE;
+	if (http->metrics_https_port < 0)
+		return error_set(ret_error, -EINVAL, "'%s' is not a port",
+				 http->metrics_https_text);
+	if (!options.key_store.name)
+		return error_set(ret_error, -EINVAL,
+				 "it needs metricsProvider.ssl.keyStore.location");
+	if (!options.trust_store.name && http->metrics_need_certificates)
+		return error_set(ret_error, -EINVAL,
+				 "it needs metricsProvider.ssl.trustStore.location, or "
+				 "metricsProvider.ssl.need.client.auth=false");
+	if (tls_upkeep_open(&options, loop, &setup->metrics, ret_error) < 0)
+		return -EINVAL;
+	*ret_context = tls_context_ref(setup->metrics);
+	return 0;
+}
+
 void tls_setup_close(struct tls_setup *setup)
 {
 	tls_context_free(setup->clients);
 	tls_context_free(setup->quorum);
 	tls_context_free(setup->outgoing);
 	tls_context_free(setup->http);
+	tls_context_free(setup->metrics);
 	free(setup->unapplied);
 	free(setup->hosts);
 	*setup = (struct tls_setup){0};

@@ -13,9 +13,10 @@ struct tls_setup {
 	/* For connections to other servers; it is `quorum` unless there are separate stores. */
 	struct tls_context *outgoing;
 	struct tls_context
-		*http;      /* NULL: none; another thread uses it, so ask only for its expiry */
-	const char **hosts; /* of the ensemble's servers, NULL behind the last */
-	char *unapplied;    /* the keys without which the server runs, with commas; NULL: none */
+		*http; /* NULL: none; another thread uses it, so ask only for its expiry */
+	struct tls_context *metrics; /* the same for the metrics port */
+	const char **hosts;          /* of the ensemble's servers, NULL behind the last */
+	char *unapplied; /* the keys without which the server runs, with commas; NULL: none */
 };
 
 struct tls_file tls_setup_file(const struct config_store *store);
@@ -38,6 +39,9 @@ int tls_setup_open(struct tls_setup *setup, const struct config *config, struct 
  */
 int tls_setup_open_admin(struct tls_setup *setup, const struct config *config, struct loop *loop,
 			 struct tls_context **ret_context, struct error *ret_error);
+/* The same for metricsProvider.httpsPort. */
+int tls_setup_open_metrics(struct tls_setup *setup, const struct config *config, struct loop *loop,
+			   struct tls_context **ret_context, struct error *ret_error);
 /* The ensemble's members are others now; they must outlive it, or the next ones. */
 void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *servers,
 			   size_t count);

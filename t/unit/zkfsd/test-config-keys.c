@@ -8,10 +8,10 @@
 #include "src/base/text.h"
 #include "t/unit/lib/cmocka.h"
 
-#define NO_EFFECT     "Keys without an effect"
-#define UNSUPPORTED   "Unsupported values"
-#define RANGES        "Values out of range"
-#define CONFLICTS     "Missing and conflicting settings"
+#define NO_EFFECT   "Keys without an effect"
+#define UNSUPPORTED "Unsupported values"
+#define RANGES      "Values out of range"
+#define CONFLICTS   "Missing and conflicting settings"
 
 enum { ENTRIES_MAX = 1024, TEXT_SIZE_MAX = 128 };
 
@@ -98,7 +98,8 @@ static const struct entry *find_exactly(const char *name, const char *subsection
 /* The page describes most keys with these prefixes by their counterparts in ssl.*. */
 static const struct entry *find(const char *name, const char *subsection)
 {
-	static const char *const prefixes[] = {"ssl.quorum.", "ssl.client.", "ssl.server."};
+	static const char *const prefixes[] = {"ssl.quorum.", "ssl.client.", "ssl.server.",
+					       "metricsProvider.ssl."};
 	const struct entry *entry = find_exactly(name, subsection);
 	char counterpart[TEXT_SIZE_MAX];
 

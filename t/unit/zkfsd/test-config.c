@@ -218,8 +218,7 @@ static void what_is_switched_off_in_vain_is_named(void **state)
 static void missing_security_is_named(void **state)
 {
 	static const char *const texts[] = {
-		MINIMAL "metricsProvider.httpsPort=7443",
-		MINIMAL "metricsProvider.ssl.keyStore.password=secret",
+		MINIMAL "metricsProvider.ssl.keyStore.passwordPath=secret",
 		MINIMAL "fips-mode=true",
 		MINIMAL "audit.impl.class=org.example.Audit",
 		MINIMAL "ssl.quorum.authProvider=own",
