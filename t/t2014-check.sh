@@ -53,6 +53,42 @@ test_expect_success 'logins, ports and directories' - <<\EOT
 	rm -r data
 EOT
 
+test_expect_success '--strict fails for what is unknown or has no effect, and names it' - <<\EOT
+	for line in ssl.future.store=x netty.server.requireTls=true zookeeper.sasl.serverMechanisms=x \
+		client.Secure=true admin.future=x metricsProvider.ssl.crl=true fips-mode=true \
+		forceSync=no metricsProvider.className=org.example.Other
+	do
+		configure "$line" && sed -i /^admin.enableServer/d zoo.cfg && check 0 &&
+		test_status 2 "$zkfsd" --check --strict zoo.cfg 2>checked &&
+		test_grep "^zkfsd: --strict: .*: ${line%%=*}$" checked || return 1
+	done &&
+	configure &&
+	for flag in -Dzookeeper.future=1 -Dzookeeper.tickTime=1 -Dcom.sun.security.enableCRLDP=true \
+		-javaagent:guard.jar @options
+	do
+		SERVER_JVMFLAGS=$flag "$zkfsd" --check zoo.cfg >said &&
+		test_status 2 env "SERVER_JVMFLAGS=$flag" "$zkfsd" --check --strict zoo.cfg || return 1
+	done
+EOT
+
+test_expect_success '--strict passes harmless settings, and its own output' - <<\EOT
+	configure snapCount=1 zookeeper.nio.numWorkerThreads=2 watcherCleanThreshold=1 forceSync=yes &&
+	SERVER_JVMFLAGS='-Xmx1g -Dzookeeper.log.dir=/ -Djava.security.egd=file:/dev/urandom -Da=b' \
+		"$zkfsd" --check --strict zoo.cfg >said &&
+	"$zkfsd" --check --strict said >again &&
+	test_fails_with "strict needs --check" "$zkfsd" --strict zoo.cfg &&
+	test_status 1 "$zkfsd" --st zoo.cfg >said &&
+	test_grep "^Client port found" said
+EOT
+
+test_expect_success 'the admin port is named if Apache 3.10 would not open it' - <<\EOT
+	configure ssl.quorum.client.keyStore.location=unused && check 0 && ! grep 8080 checked &&
+	sed -i /^admin.enableServer/d zoo.cfg && check 0 &&
+	test_grep "admin.enableServer: .* 3.10, so zkfsd also opens port 8080" checked &&
+	echo admin.enableServer=true >>zoo.cfg && check 0 && ! grep 8080 checked &&
+	configure && sed -i /^admin.enableServer/d zoo.cfg && check 0 && ! grep 8080 checked
+EOT
+
 test_expect_success 'a running server passes, and goes on' - <<\EOT
 	configure && start &&
 	"$builddir/zkcli" -q -server "127.0.0.1:$port" create /a one &&

@@ -28,6 +28,7 @@ static void check_provider(struct config *config)
 	for (size_t i = 0; i < sizeof(without_port) / sizeof(without_port[0]); i++)
 		if (strcmp(provider, without_port[i]) == 0)
 			return;
+	config_note_ignored(config, "metricsProvider.className");
 	config_warn(config,
 		    &(struct place){.file = config->file, .key = "metricsProvider.className"},
 		    "has no effect in this version: %s is not available; use /metrics of the "
@@ -88,6 +89,28 @@ static void check_address(struct config *config, const char *key, const char *ad
 		config_warn(
 			config, &(struct place){.file = config->file, .key = key},
 			"is empty, so the port stays closed; give it a value, or remove the line");
+}
+
+/* The data has the formats of earlier releases, so only the configuration can tell. */
+static bool is_for_apache_3_10(const struct config *config)
+{
+	static const char *const new_keys[] = {
+		"ssl.client.keyStore.location",   "ssl.quorum.client.keyStore.location",
+		"ssl.server.trustStore.location", "ssl.quorum.server.trustStore.location",
+		"metricsProvider.httpsPort",      "multiRead.maxOps",
+		"multiRead.maxResponseBytes",
+	};
+
+	for (size_t i = 0; i < sizeof(new_keys) / sizeof(new_keys[0]); i++)
+		if (config_is_given(config, new_keys[i]))
+			return true;
+	return false;
+}
+
+bool config_opens_unexpected_port(const struct config *config)
+{
+	return config->http.is_enabled && !config_is_given(config, "admin.enableServer") &&
+	       is_for_apache_3_10(config);
 }
 
 void config_check_http(struct config *config)

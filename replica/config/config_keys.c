@@ -53,6 +53,8 @@
 #define FIXED(text, how, values) \
 	{.name = text, .kind = CONFIG_FIXED, .reading = how, .is_system = true, .value = values}
 #define IGNORED(text) {.name = text, .kind = CONFIG_IGNORED, .is_system = true}
+#define FAMILY(text, endings) \
+	{.name = text, .kind = CONFIG_IGNORED, .is_system = true, .value = endings}
 #define ABSENT(text, values, what) \
 	{.name = text, .kind = CONFIG_ABSENT, .is_system = true, .value = values, .instead = what}
 #define ABSENT_BOOLEAN(text, how, values, what) \
@@ -110,11 +112,12 @@ static const struct config_key keys[] = {
 	LENIENT_BOOLEAN("metricsProvider.ssl.need.client.auth", http.metrics_need_certificates),
 	LENIENT_BOOLEAN("metricsProvider.ssl.want.client.auth", http.metrics_want_certificates),
 	ABSENT("metricsProvider.ssl.*", "", NULL),
-	IGNORED("metricsProvider.*"),
+	FAMILY("metricsProvider.*", "httpVersion maxQueueSize numWorkerThreads workerShutdownTimeoutMs "
+	       "prometheusMetricsSummaryRotateIntervalSeconds"),
 	IGNORED("autopurge.snapRetainCount"),
 	IGNORED("autopurge.purgeInterval"),
 	IGNORED("quorum.cnxn.threads.size"),
-	IGNORED("jvm.*"),
+	FAMILY("jvm.*", "pause.monitor pause.info-threshold.ms pause.warn-threshold.ms pause.sleep.time.ms"),
 	NUMBER("secureClientPort", secure_client_port, 0, PORT_MAX),
 	TEXT("secureClientPortAddress", secure_client_port_address),
 	BOOLEAN("sslQuorum", quorum_has_tls),
@@ -205,8 +208,10 @@ static const struct config_key keys[] = {
 	ABSENT("java.security.manager", "disallow", "there is no security manager; see runAs"),
 	ABSENT("java.security.policy", "", "there is no security manager; see runAs"),
 	IGNORED("requireKerberosConfig"),
-	IGNORED("kerberos.*"),
-	IGNORED("sasl.*"),
+	IGNORED("kinit"),
+	FAMILY("kerberos.*", "canonicalizeHostNames minReLoginTimeMs shutdownTimeoutMs"),
+	FAMILY("sasl.*", "client client.allowReverseDnsLookup client.canonicalize.hostname client.username "
+	       "clientconfig"),
 
 	/* ... TLS */
 	TLS_KEYS("ssl.", client_tls),
@@ -221,7 +226,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("client.certReload", client_tls.renews, CONFIG_IF_TRUE),
 	ABSENT("netty.server.outstandingHandshake.limit", "-1 250 256",
 	       "a port has at most 256 TLS handshakes at once"),
-	IGNORED("client.*"),
+	FAMILY("client.*", "secure"),
 	IGNORED("clientCnxnSocket"),
 	ABSENT_BOOLEAN("fips-mode", CONFIG_IF_TRUE, "false", "DIGEST-MD5 stays allowed"),
 	ABSENT("java.security.properties", "", JAVA_TLS),
@@ -266,20 +271,20 @@ static const struct config_key keys[] = {
 	BENT_NUMBER("leader.maxTimeToWaitForEpoch", followers_wait_ms, -1),
 	BENT_NUMBER("leader.maxConcurrentSnapSyncs", snapshots_max, 1),
 	ABSENT("leader.maxConcurrentDiffSyncs", "100", "the transactions that are sent then are already in memory"),
-	IGNORED("leader.*"),
+	FAMILY("leader.*", "ackLoggingFrequency closeSocketAsync nodelay"),
 	BENT_NUMBER("leaderConnectDelayDuringRetryMs", leader_retry_ms, 1),
 	BENT_NUMBER("observer.reconnectDelayMs", observer_pause_ms, 0),
 	ABSENT("observer.election.DelayMs", "200", "an observer looks for a leader at once"),
 	ABSENT_BOOLEAN("observer.syncEnabled", CONFIG_IF_TRUE, "true",
 		       "an observer always keeps its data on disk"),
-	IGNORED("observerMaster.*"),
+	FAMILY("observerMaster.*", "sizeLimit"),
 	ABSENT_BOOLEAN("forceSnapshotSync", CONFIG_IF_TRUE, "false", "a server is always sent the transactions that it lacks"),
 	IGNORED("learner.asyncSending"),
 	IGNORED("learner.closeSocketAsync"),
 	IGNORED("follower.nodelay"),
 	IGNORED("follower.skipLearnerRequestToNextProcessor"),
 	IGNORED("forward_learner_requests_to_commit_processor_disabled"),
-	IGNORED("messageTracker.*"),
+	FAMILY("messageTracker.*", "BufferSize Enabled"),
 
 	/* ... administration, and what only the Java server is made of */
 	SYSTEM_BOOLEAN("admin.enableServer", http.is_enabled, CONFIG_IF_TRUE),
@@ -300,24 +305,30 @@ static const struct config_key keys[] = {
 	       "org.apache.zookeeper.audit.Slf4jAuditLogger "
 	       "org.apache.zookeeper.audit.Log4jAuditLogger",
 	       "only the built-in audit log is written"),
-	IGNORED("audit.*"),
+	FAMILY("audit.*", ""),
 	ABSENT("com.sun.management.jmxremote.port", "", "there is no JMX; monitor over HTTP, or with the four-letter word mntr"),
-	IGNORED("nio.*"),
-	IGNORED("netty.*"),
+	FAMILY("nio.*", "directBufferBytes numSelectorThreads numWorkerThreads shutdownTimeout"),
+	FAMILY("netty.*", "advancedFlowControl.enabled server.earlyDropSecureConnectionHandshakes"),
 	IGNORED("serverCnxnFactory"),
-	IGNORED("commitProcessor.*"),
+	FAMILY("commitProcessor.*", "maxCommitBatchSize maxReadBatchSize numWorkerThreads shutdownTimeout"),
 	IGNORED("maxResponseCacheSize"),
 	IGNORED("maxGetChildrenResponseCacheSize"),
 	IGNORED("watchManagerName"),
-	IGNORED("watcherClean*"),
+	FAMILY("watcherClean*", "IntervalInSeconds ThreadsNum Threshold"),
 	IGNORED("maxInProcessingDeadWatchers"),
 	IGNORED("bitHashCacheSize"),
 	IGNORED("intBufferStartingSizeBytes"),
-	IGNORED("pathStats.*"),
-	IGNORED("jmx.*"),
-	IGNORED("log.*"),
+	FAMILY("pathStats.*", "delay enabled initialDelay maxDepth sampleRate slotCapacity slotDuration topPathMax"),
+	FAMILY("jmx.*", "log4j.disable log4j.mbean"),
+	FAMILY("log.*", "dir file threshold maxfilesize maxbackupindex"),
 	IGNORED("root.logger"),
 	IGNORED("console.threshold"),
+
+	/* ... Java's client, whose flags may be shared with the server */
+	IGNORED("request.timeout"),
+	IGNORED("disableAutoWatchReset"),
+	IGNORED("shuffleDnsResponse"),
+	FAMILY("hostProvider.*", "dnsSrvRefreshIntervalSeconds"),
 };
 /* clang-format on */
 

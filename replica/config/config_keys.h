@@ -27,6 +27,9 @@
  *
  * An ABSENT key whose value asks for what this server does anyway gets no warning.
  *
+ * A strict check fails for an unknown key, for an ABSENT key that gets a warning, and for a key
+ * that only matches the '*' of an IGNORED one: a later ZooKeeper may use it for its security.
+ *
  * A SYSTEM key is a system property in Java: -D sets it too.
  */
 enum config_kind {
@@ -66,7 +69,8 @@ struct config_key {
 	int max;
 	/*
 	 * Words, with blanks between them. FIXED, LIST: what is supported; ABSENT: what this server
-	 * does anyway. For a boolean, true or false.
+	 * does anyway. For a boolean, true or false. IGNORED, with a '*': the endings that are
+	 * known to be harmless.
 	 */
 	const char *value;
 	const char *instead; /* ABSENT: what happens here; may be NULL */

@@ -110,6 +110,17 @@ static void warn_of_reading(struct config *config, const struct place *place, co
 
 /* ---- kinds of keys ---- */
 
+void config_note_ignored(struct config *config, const char *key)
+{
+	char *before = config->ignored_keys;
+
+	if (before && strlen(before) > UNKNOWN_KEYS_SIZE_MAX)
+		return;
+	config->ignored_keys =
+		mem_printf("%s%s%.80s", before ? before : "", before ? ", " : "", key);
+	free(before);
+}
+
 static void *field(struct config *config, const struct config_key *key)
 {
 	return (char *)config + key->offset;
@@ -256,6 +267,19 @@ static int set_fixed(struct config *config, const struct config_key *key, const 
 			   key->value);
 }
 
+static void ignore(struct config *config, const struct config_key *key, const struct place *place)
+{
+	static const char prefix[] = "zookeeper.";
+	const char *name = place->key;
+
+	if (!text_ends_with(key->name, "*"))
+		return;
+	if (text_begins_with(name, prefix))
+		name += strlen(prefix);
+	if (!is_exactly_among(key->value, name + strlen(key->name) - 1))
+		config_note_ignored(config, place->key);
+}
+
 static void warn_absent(struct config *config, const struct config_key *key,
 			const struct place *place, const char *value)
 {
@@ -269,6 +293,7 @@ static void warn_absent(struct config *config, const struct config_key *key,
 	}
 	if (is_among(key->value, value))
 		return;
+	config_note_ignored(config, place->key);
 	config_warn(config, place, "has no effect in this version%s%s", key->instead ? ": " : "",
 		    key->instead ? key->instead : "");
 }
@@ -309,6 +334,7 @@ void config_warn_unknown(struct config *config, const struct place *place)
 	const char *guess = config_key_guess(place->key);
 
 	keep_unknown(config, place, guess);
+	config_note_ignored(config, place->key);
 	config_warn(config, place, "unknown key; it has no effect%s%s%s", guess ? " (is " : "",
 		    guess ? guess : "", guess ? " meant?)" : "");
 }
@@ -352,6 +378,7 @@ int config_set(struct config *config, const struct place *place, const char *val
 	case CONFIG_FIXED:
 		return set_fixed(config, key, place, value);
 	case CONFIG_IGNORED:
+		ignore(config, key, place);
 		return 0;
 	case CONFIG_ABSENT:
 		warn_absent(config, key, place, value);

@@ -344,6 +344,20 @@ int config_parse_dynamic(struct config *config, const char *file, const char *te
 	return error;
 }
 
+/* java.security.egd only names the source of random numbers. */
+static bool is_jvm_security_property(const char *name)
+{
+	static const char *const prefixes[] = {
+		"java.security.",   "javax.security.", "sun.security.", "com.sun.security.",
+		"com.sun.net.ssl.", "jdk.security.",   "jdk.certpath.",
+	};
+
+	for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+		if (text_begins_with(name, prefixes[i]))
+			return strcmp(name, "java.security.egd") != 0;
+	return false;
+}
+
 /* Of the options for java only -Dname=value is for the server. */
 static int parse_jvm_flag(struct config *config, const char *variable, char *flag)
 {
@@ -354,6 +368,7 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 
 	if (text_begins_with(flag, "-javaagent:")) {
 		place.key = "-javaagent";
+		config_note_ignored(config, place.key);
 		config_warn(config, &place, "zkfsd has no JVM and can't load it");
 		return 0;
 	}
@@ -361,6 +376,7 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 		return config_set(config, &place, "default");
 	if (*flag == '@') {
 		place.key = flag;
+		config_note_ignored(config, place.key);
 		config_warn(config, &place,
 			    "is not read: put the options of this file into the variable");
 	}
@@ -371,12 +387,15 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 	key = config_key_find(place.key);
 	if (key && key->is_system)
 		return config_set(config, &place, value);
-	if (!text_begins_with(place.key, prefix))
-		return 0;
-	if (config_key_find(place.key + sizeof(prefix) - 1))
+	if (!text_begins_with(place.key, prefix)) {
+		if (is_jvm_security_property(place.key))
+			config_note_ignored(config, place.key);
+	} else if (config_key_find(place.key + sizeof(prefix) - 1)) {
+		config_note_ignored(config, place.key);
 		config_warn(config, &place, "has no effect here: it is read only from zoo.cfg");
-	else
+	} else {
 		config_warn_unknown(config, &place);
+	}
 	return 0;
 }
 
@@ -793,6 +812,7 @@ void config_release(struct config *config)
 	free(config->port_note);
 	quorum_server_release(&config->noted_joiner);
 	free(config->unknown_keys);
+	free(config->ignored_keys);
 	free(config->error);
 	*config = (struct config){0};
 }

@@ -291,6 +291,7 @@ struct config {
 	char *warnings[CONFIG_WARNINGS_MAX];
 	size_t warning_count;
 	char *unknown_keys; /* NULL: none; where they stand, and what they are like */
+	char *ignored_keys; /* NULL: none; those that fail a strict check (config_keys.h) */
 	char *error;        /* after a failure: "file:line: key: what is wrong" */
 };
 
@@ -322,6 +323,12 @@ int config_check(struct config *config);
 
 /* Are metrics wanted at a port of their own, as Apache's PrometheusMetricsProvider has them? */
 bool config_has_metrics_port(const struct config *config);
+
+/*
+ * Does a default open the admin port, although the configuration is recognizably one for Apache
+ * 3.10, which would keep that port closed?
+ */
+bool config_opens_unexpected_port(const struct config *config);
 
 size_t config_voter_count(const struct config *config);
 /* Must this server find a quorum, or does it serve alone? */

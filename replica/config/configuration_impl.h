@@ -60,6 +60,9 @@ void config_forget_members(struct config *config);
 void config_make_absolute(char **path);
 const char *config_jaas_path(const struct config *config); /* NULL: there is no JAAS file */
 
+/* Adds the key to config->ignored_keys. */
+void config_note_ignored(struct config *config, const char *key);
+
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);
 

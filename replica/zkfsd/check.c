@@ -122,7 +122,19 @@ static int check_start(const struct config *config, struct buf *notes, struct er
 	return error;
 }
 
-int check_print(const char *config_file)
+static void print_warnings(const struct config *config)
+{
+	for (size_t i = 0; i < config->warning_count; i++)
+		fprintf(stderr, "zkfsd: %s\n", config->warnings[i]);
+	if (config_opens_unexpected_port(config))
+		fprintf(stderr,
+			"zkfsd: %s: admin.enableServer: is true by default here, but false in "
+			"Apache ZooKeeper 3.10, so zkfsd also opens port %d; set the key to "
+			"choose\n",
+			config->file, config->http.port);
+}
+
+int check_print(const char *config_file, bool is_strict)
 {
 	struct config config;
 	struct error why = {0};
@@ -134,10 +146,14 @@ int check_print(const char *config_file)
 	buf_init(&text, TEXT_SIZE_MAX);
 	buf_init(&notes, TEXT_SIZE_MAX);
 	error = run_as_load(&config, config_file, &(struct run_as){0});
-	for (size_t i = 0; i < config.warning_count; i++)
-		fprintf(stderr, "zkfsd: %s\n", config.warnings[i]);
+	print_warnings(&config);
 	if (error < 0) {
 		fprintf(stderr, "zkfsd: %s\n", config.error);
+	} else if (is_strict && config.ignored_keys) {
+		fprintf(stderr,
+			"zkfsd: --strict: these settings are unknown or have no effect; remove "
+			"those that you do not need: %s\n",
+			config.ignored_keys);
 	} else if (check_start(&config, &notes, &why) < 0) {
 		fprintf(stderr, "zkfsd: %s\n", why.text);
 	} else {

@@ -20,7 +20,7 @@ const char command_line_usage[] =
 	"usage: zkfsd [-f] [--pid-file FILE] [--log-format text|json]\n"
 	"             [--log-level LEVEL] zoo.cfg\n"
 	"       zkfsd --embedded DIR [--public] [--control-fd N] [--port-fd N]\n"
-	"       zkfsd --status | --check | --verify zoo.cfg\n"
+	"       zkfsd --status | --check [--strict] | --verify zoo.cfg\n"
 	"       zkfsd --get KEY zoo.cfg\n"
 	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
 	"       zkfsd --import DIR | --export DIR | --salvage DIR zoo.cfg\n"
@@ -45,6 +45,7 @@ const char command_line_usage[] =
 	"Inspect a server:\n"
 	"  --status             print the role of the running server\n"
 	"  --check              test the configuration, and print it with all defaults\n"
+	"  --strict             with --check: fail for unknown and ineffective settings\n"
 	"  --get KEY            print the value that zoo.cfg has for KEY; if KEY ends in\n"
 	"                       a dot, print key=value for each key that begins with it\n"
 	"  --verify             check and summarize a stopped server's data, or SOURCE\n"
@@ -88,7 +89,8 @@ static const struct option known_options[] = {
 	{"mount-log", no_argument, NULL, OPTION_MOUNT_LOG},
 	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
 	{"status", no_argument, NULL, OPTION_STATUS},
-	{"s", no_argument, NULL, OPTION_STATUS}, /* Earlier releases accept this abbreviation. */
+	{"s", no_argument, NULL, OPTION_STATUS}, /* Earlier releases accept these abbreviations. */
+	{"st", no_argument, NULL, OPTION_STATUS},
 	{"import", required_argument, NULL, OPTION_IMPORT},
 	{"export", required_argument, NULL, OPTION_EXPORT},
 	{"verify", no_argument, NULL, OPTION_VERIFY},
@@ -100,6 +102,7 @@ static const struct option known_options[] = {
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"at", required_argument, NULL, OPTION_AT},
 	{"check", no_argument, NULL, OPTION_CHECK},
+	{"strict", no_argument, NULL, OPTION_STRICT},
 	{"get", required_argument, NULL, OPTION_GET},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
@@ -200,6 +203,8 @@ static void take_flag(struct command_line *options, int option)
 		options->foreground = true;
 	else if (option == OPTION_PUBLIC)
 		options->mount.is_public = true;
+	else if (option == OPTION_STRICT)
+		options->is_strict = true;
 	else if (option == OPTION_MOUNT_TLS)
 		options->mount.has_tls = true;
 	else if (option == OPTION_MOUNT_LOG)
@@ -212,6 +217,8 @@ static const char *find_conflict(const struct command_line *options)
 {
 	if (options->mount.is_public && !options->mount.is_embedded)
 		return "--public needs --embedded";
+	if (options->is_strict && options->what != OPTION_CHECK)
+		return "--strict needs --check";
 	if (options->has_when && options->what != OPTION_BACKUP)
 		return "--at needs --backup";
 	if (options->what == OPTION_RECOVER)

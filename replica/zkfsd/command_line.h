@@ -42,6 +42,7 @@ enum {
 	OPTION_EPOCH,
 	OPTION_AT,
 	OPTION_CHECK,
+	OPTION_STRICT,
 	OPTION_GET,
 	OPTION_LOG_LEVEL,
 	OPTION_LOG_FORMAT
@@ -56,6 +57,7 @@ struct command_line {
 	int64_t epoch_min; /* of --restore and --recover; 0: none */
 	bool has_when;     /* --at, of --backup */
 	struct zk_when when;
+	bool is_strict; /* of --check */
 	const char *embedded_dir;
 	bool foreground;
 	bool logs_json;

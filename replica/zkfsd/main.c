@@ -469,7 +469,7 @@ static int run_command(struct command_line *options)
 	case OPTION_STATUS:
 		return status_print(options->operands[0]);
 	case OPTION_CHECK:
-		return check_print(options->operands[0]);
+		return check_print(options->operands[0], options->is_strict);
 	case OPTION_GET:
 		return check_print_key(options->operands[0], options->key);
 	case OPTION_LOG:

@@ -85,7 +85,8 @@ def check_options():
     programs = {
         "zkfs.8": (BUILD / "zkfs", getopt_options(MOUNT_OPTIONS, "long_options")),
         "zkfsd.8": (BUILD / "zkfsd",
-                    getopt_options("replica/zkfsd/command_line.c", "known_options") - {"--s"}),
+                    getopt_options("replica/zkfsd/command_line.c", "known_options")
+                    - {"--s", "--st"}),
         "zkcli.1": (BUILD / "zkcli",
                     set(re.findall(r'"(--?[-\w]+)"', source("src/cli/settings.c"))) - {"-D"}),
         "zkfs-init.8": script_options("scripts/zkfs-init"),
