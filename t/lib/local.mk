@@ -1,6 +1,8 @@
 # The harness of the scripts (test-lib.sh), and the functions and programs that they share.
 EXTRA_DIST += \
 	%D%/apache-data.py \
+	%D%/apache-keys.py \
+	%D%/apache-keys.txt \
 	%D%/browser.py \
 	%D%/budget.sh \
 	%D%/clickhouse.py \
