@@ -1,6 +1,7 @@
 #!/bin/sh
 test_description='zkfsd and Apache, side by side: the same requests bring the same answers and events'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+test_with_recent_apache
 test_skip_file_without APACHE
 
 same_answers () {

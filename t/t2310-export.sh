@@ -6,6 +6,7 @@ test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
 . "$srcdir/t/lib/zkfs.sh"
 . "$srcdir/t/lib/takeover.sh"
 
+test_with_recent_apache
 test_skip_file_without APACHE,KAZOO
 
 znodes=2000

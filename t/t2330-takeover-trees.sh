@@ -4,6 +4,7 @@ test_description='every tree that an Apache server serves is taken over, stored 
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/takeover.sh"
 
+test_with_recent_apache
 test_skip_file_without KAZOO
 
 # new_ensemble FOLDER N...: no member has data, except a copy of that version-2 on these.

@@ -5,6 +5,7 @@ test_description='an ensemble of Apache servers is stopped, and one of zkfsd goe
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/takeover.sh"
 
+test_with_recent_apache
 test_skip_file_without APACHE,KAZOO
 
 # each_shows FILE: every member has that tree.

@@ -363,10 +363,11 @@ prereq_APACHE () {
 }
 
 # test_with_recent_apache: from here on, Apache's server and the prerequisite APACHE mean 3.9.3 or
-# later (scripts/apache). With TEST_REQUIRE_APACHE, the file fails if there is none.
+# later (scripts/apache), or the series in TEST_APACHE. With TEST_REQUIRE_APACHE, the file fails if
+# there is none.
 test_with_recent_apache () {
 	export APACHE_CLASSPATH
-	if APACHE_CLASSPATH=$("$srcdir/scripts/apache" classpath 2>"$TEST_STATE/no-apache")
+	if APACHE_CLASSPATH=$("$srcdir/scripts/apache" classpath "${TEST_APACHE-}" 2>"$TEST_STATE/no-apache")
 	then
 		prereq_APACHE () { :; }
 		return
