@@ -57,7 +57,7 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen feeds peers budget members commit open restore transfer admin view checkup'
+driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
 server_parts='action queue connection limiting reply local lease ping touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
@@ -66,7 +66,7 @@ server_parts='action queue connection limiting reply local lease ping touch keep
 zab_parts='election_trace election_votes election_send formation candidacy election election_check
 	action lead quorum patience self dispute lineage strangers contacts claims reconfig storage
 	handover_obstacles view view_exchange leader_answers leader_links leader_sync heartbeat
-	leader_inform leader_feed large_txn suspect leader_catch_up digests delivery announce
+	leader_inform leader_feed large_txn secure_lines suspect leader_catch_up digests delivery announce
 	slow_disk handover duplicate destination leader_broadcast leader_suspect leader_handshake
 	leader master learner_broadcast learner waiting health role memory status mutation zab'
 

@@ -104,7 +104,7 @@ static bool is_for_apache_3_10(const struct config *config)
 	for (size_t i = 0; i < sizeof(new_keys) / sizeof(new_keys[0]); i++)
 		if (config_is_given(config, new_keys[i]))
 			return true;
-	return false;
+	return config_has_secure_line(config);
 }
 
 bool config_opens_unexpected_port(const struct config *config)

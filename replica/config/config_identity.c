@@ -38,8 +38,10 @@ static int make_rules(struct config *config)
 		.any_sasl_user = config->any_sasl_user,
 		.x509_super_user = config->x509_super_user,
 	};
-	/* QuorumPeerConfig.configureSSLAuth */
-	if (config->secure_client_port >= 0 || config->client_port_unification)
+	/* As in QuorumPeerConfig.configureSSLAuth. A reconfig may open a TLS port later. */
+	if (config->secure_client_port >= 0 || config->client_port_unification ||
+	    config_has_secure_line(config) ||
+	    (config->reconfig_enabled && config_can_serve_tls(config)))
 		rules->providers |= AUTH_X509;
 	for (size_t i = 0; i < config->auth_providers.count; i++)
 		rules->providers |= provider_of(config->auth_providers.items[i].value);

@@ -28,6 +28,14 @@ uint64_t config_version(const struct config *config)
 					   : 0;
 }
 
+bool config_has_secure_line(const struct config *config)
+{
+	for (size_t i = 0; i < config->server_count; i++)
+		if (config->servers[i].secure_client_host)
+			return true;
+	return false;
+}
+
 void config_write_members(const struct config *config, struct buf *text)
 {
 	for (size_t i = 0; i < config->server_count; i++)

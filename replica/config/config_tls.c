@@ -75,12 +75,32 @@ static void normalize(struct config_tls *tls)
 	}
 }
 
+static bool is_client_auth(const char *value)
+{
+	return strcasecmp(value, "need") == 0 || strcasecmp(value, "want") == 0 ||
+	       strcasecmp(value, "none") == 0;
+}
+
 static int check_auth(struct config *config, const char *key, const char *value)
 {
-	if (strcasecmp(value, "need") == 0 || strcasecmp(value, "want") == 0 ||
-	    strcasecmp(value, "none") == 0)
-		return 0;
-	return config_fail_missing(config, key, "must be need, want or none");
+	return is_client_auth(value)
+		       ? 0
+		       : config_fail_missing(config, key, "must be need, want or none");
+}
+
+static bool lacks_trust_store(const struct config_tls *tls)
+{
+	return strcasecmp(tls->client_auth, "need") == 0 && !tls->trust_store.file &&
+	       !tls->server_trust_store.file;
+}
+
+bool config_can_serve_tls(const struct config *config)
+{
+	const struct config_tls *tls = &config->client_tls;
+
+	return tls->key_store.file && is_client_auth(tls->client_auth) && !lacks_trust_store(tls) &&
+	       (!tls->enabled_protocols || *tls->enabled_protocols) &&
+	       (!tls->cipher_suites || *tls->cipher_suites);
 }
 
 static int check_lists(struct config *config, const struct config_tls *tls,
@@ -94,13 +114,12 @@ static int check_lists(struct config *config, const struct config_tls *tls,
 static int check_clients(struct config *config, const char *key)
 {
 	const struct config_tls *tls = &config->client_tls;
-	bool needs = strcasecmp(tls->client_auth, "need") == 0;
 
 	if (!tls->key_store.file)
 		return config_fail_missing(config, key, "needs ssl.keyStore.location");
 	if (check_auth(config, "ssl.clientAuth", tls->client_auth) < 0)
 		return -EINVAL;
-	if (needs && !tls->trust_store.file && !tls->server_trust_store.file)
+	if (lacks_trust_store(tls))
 		return config_fail_missing(config, key,
 					   "needs ssl.trustStore.location to verify client "
 					   "certificates (or set ssl.clientAuth=none)");
@@ -122,14 +141,17 @@ static int check_quorum(struct config *config, const char *key)
 
 static int check_ports_of_clients(struct config *config)
 {
-	if (config->secure_client_port < 0 && config->secure_client_port_address)
+	if (config->secure_client_port < 0 && config->secure_client_port_address &&
+	    config_version(config) == 0)
 		return config_fail_missing(config, "secureClientPortAddress",
 					   "needs secureClientPort");
 	if (config_refuse_empty(config, "secureClientPortAddress",
 				config->secure_client_port_address) < 0)
 		return -EINVAL;
 	if (config->secure_client_port >= 0)
-		return check_clients(config, "secureClientPort");
+		return check_clients(config, config->is_secure_port_of_line
+						     ? "the TLS port of this server's line"
+						     : "secureClientPort");
 	if (config->client_port_unification)
 		return check_clients(config, "client.portUnification");
 	return 0;

@@ -13,6 +13,7 @@
 #include "replica/config/configuration_impl.h"
 #include "replica/config/dynamic_config.h"
 #include "replica/config/plain_port.h"
+#include "replica/config/secure_port.h"
 #include "replica/quorum/members.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"
@@ -322,7 +323,7 @@ int config_parse_dynamic(struct config *config, const char *file, const char *te
 	struct properties properties;
 	int error;
 
-	plain_port_read_note(config, text, size);
+	port_notes_read(&config->port_notes, text, size);
 	read_joiner_note(config, text, size);
 	properties_init(&properties);
 	error = parse_properties(config, file, text, size, &properties);
@@ -603,7 +604,7 @@ static int check_client_port(struct config *config)
 
 	if (!self && config->server_count == 1)
 		self = &config->servers[0];
-	return plain_port_choose(config, self);
+	return secure_port_choose(config, self) < 0 ? -EINVAL : plain_port_choose(config, self);
 }
 
 void config_make_absolute(char **path)
@@ -673,13 +674,13 @@ int config_check(struct config *config)
 			       "regardless of ACLs");
 	error = check_sessions(config);
 	if (error == 0)
-		error = config_check_identity(config);
-	if (error == 0)
 		error = check_ensemble(config);
 	if (error == 0)
 		error = check_client_port(config);
 	if (error == 0)
 		error = config_check_tls(config);
+	if (error == 0)
+		error = config_check_identity(config);
 	if (error == 0) {
 		check_read_only_mode(config);
 		check_features(config);
@@ -809,7 +810,7 @@ void config_release(struct config *config)
 	free(config->quorum_sasl.learner_section);
 	jaas_release(&config->jaas);
 	free(config->dynamic_config_file);
-	free(config->port_note);
+	port_notes_release(&config->port_notes);
 	quorum_server_release(&config->noted_joiner);
 	free(config->unknown_keys);
 	free(config->ignored_keys);

@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "replica/config/port_note.h"
 #include "replica/quorum/quorum_server.h"
 #include "replica/tree/auth.h"
 #include "src/base/buf.h"
@@ -108,6 +109,8 @@ struct config {
 	bool is_plain_port_fixed;    /* Only zoo.cfg decides on it (plain_port.h). */
 	int secure_client_port;      /* for TLS; -1: none */
 	char *secure_client_port_address;
+	bool is_secure_port_of_line;  /* The own line or a note (port_note.h) names it. */
+	bool is_secure_line_ignored;  /* A note overrides the own line. */
 	bool client_port_unification; /* client_port takes TLS, too */
 	struct config_tls client_tls;
 	bool quorum_has_tls;          /* sslQuorum: what is dialed */
@@ -127,6 +130,8 @@ struct config {
 	bool drop_stale_requests;
 	bool check_stale_latency;
 	int request_wait_max_ms;
+	int multi_read_parts_max; /* 0 or less: no limit, as for the next */
+	int64_t multi_read_size_max;
 	int large_request_threshold;
 	int large_requests_size_max;
 	int memory_mib_max; /* 0 takes the limit of the system, and -1 turns the budget off. */
@@ -276,7 +281,7 @@ struct config {
 	bool quorum_listen_on_all_ips;
 	bool is_observer; /* peerType */
 	char *dynamic_config_file;
-	char *port_note; /* the first line of that file (plain_port.h) */
+	struct port_notes port_notes; /* of that file */
 	struct quorum_server
 		noted_joiner; /* of that file (dynamic_config.h), or without addresses */
 	bool has_members_in_data_dir;
@@ -344,5 +349,9 @@ const struct quorum_server *config_self(const struct config *config);
  */
 void config_write_members(const struct config *config, struct buf *text);
 uint64_t config_version(const struct config *config);
+/* Return whether any server line has a TLS port. */
+bool config_has_secure_line(const struct config *config);
+/* Return whether the keys ssl.* have all that a TLS client port needs. The files are not read. */
+bool config_can_serve_tls(const struct config *config);
 
 #endif

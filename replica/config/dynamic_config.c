@@ -120,28 +120,36 @@ static char *write_members(const struct members *members, bool has_version)
 
 /* ---- zoo.cfg ---- */
 
-static bool stands_in_dynamic(const char *key, bool has_client_part)
+/* The client ports that the own line names, so that zoo.cfg no longer has to. */
+struct line_ports {
+	bool has_plain;
+	bool has_secure;
+};
+
+static bool stands_in_dynamic(const char *key, struct line_ports ports)
 {
+	if (strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0)
+		return ports.has_plain;
+	if (strcmp(key, "secureClientPort") == 0 || strcmp(key, "secureClientPortAddress") == 0)
+		return ports.has_secure;
 	return text_begins_with(key, "server.") || text_begins_with(key, "group.") ||
 	       text_begins_with(key, "weight.") || strcmp(key, "dynamicConfigFile") == 0 ||
-	       strcmp(key, "peerType") == 0 ||
-	       (has_client_part &&
-		(strcmp(key, "clientPort") == 0 || strcmp(key, "clientPortAddress") == 0));
+	       strcmp(key, "peerType") == 0;
 }
 
-static bool is_dropped(const char *entry, size_t size, bool has_client_part)
+static bool is_dropped(const char *entry, size_t size, struct line_ports ports)
 {
 	struct properties properties;
 	bool is_dropped;
 
 	properties_init(&properties);
 	is_dropped = properties_parse(&properties, entry, size) == 0 && properties.count == 1 &&
-		     stands_in_dynamic(properties.entries[0].key, has_client_part);
+		     stands_in_dynamic(properties.entries[0].key, ports);
 	properties_release(&properties);
 	return is_dropped;
 }
 
-static char *edit(const char *text, const char *dynamic_file, bool has_client_part)
+static char *edit(const char *text, const char *dynamic_file, struct line_ports ports)
 {
 	struct buf edited;
 	char *copy;
@@ -149,7 +157,7 @@ static char *edit(const char *text, const char *dynamic_file, bool has_client_pa
 	buf_init(&edited, TEXT_SIZE_MAX);
 	for (size_t left = strlen(text), size; left > 0; text += size, left -= size) {
 		size = properties_piece_size(text, left);
-		if (!is_dropped(text, size, has_client_part))
+		if (!is_dropped(text, size, ports))
 			buf_append(&edited, text, size);
 	}
 	if (edited.size > 0 && edited.data[edited.size - 1] != '\n')
@@ -163,11 +171,14 @@ static char *edit(const char *text, const char *dynamic_file, bool has_client_pa
 	return copy;
 }
 
-static bool has_client_part(const struct config *config, const struct members *members)
+/* A port that has a note is not that of the line. */
+static struct line_ports find_line_ports(const struct config *config, const struct members *members,
+					 const struct port_notes *notes)
 {
 	const struct member *self = members_find(members, config->myid);
 
-	return self && strchr(self->address, ';');
+	return (struct line_ports){.has_plain = self && self->has_client_port && !notes->plain,
+				   .has_secure = self && self->has_secure_port && !notes->secure};
 }
 
 static bool has_dynamic_file(const char *text)
@@ -182,7 +193,7 @@ static bool has_dynamic_file(const char *text)
 	return has_file;
 }
 
-static int point_to(const struct config *config, const char *file, bool is_port_in_line)
+static int point_to(const struct config *config, const char *file, struct line_ports ports)
 {
 	char *text = read_text(config->path);
 	char *edited, *kept;
@@ -192,7 +203,7 @@ static int point_to(const struct config *config, const char *file, bool is_port_
 	if (!text)
 		return -EACCES;
 	is_first = !has_dynamic_file(text);
-	edited = edit(text, file, is_port_in_line);
+	edited = edit(text, file, ports);
 	kept = mem_printf("%s.bak", config->path);
 	if (is_first)
 		error = derived_file_write(kept, text, config->path);
@@ -240,18 +251,19 @@ static char *write_joiner_note(const struct config *config)
 }
 
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 const char *note, bool is_joining, struct error *ret_error)
+			 const struct port_notes *notes, bool is_joining, struct error *ret_error)
 {
 	char *version = mem_printf("%" PRIx64, (uint64_t)members->version);
 	char *file = beside(config, version);
 	char *lines = write_members(members, false);
 	char *own = is_joining ? write_joiner_note(config) : NULL;
-	char *text = mem_printf("%s%s%s", note ? note : "", own ? own : "", lines);
+	char *text = mem_printf("%s%s%s%s", notes->plain ? notes->plain : "",
+				notes->secure ? notes->secure : "", own ? own : "", lines);
 	bool is_new = !disk_exists(file);
 	int error = write_dynamic(config, file, text);
 
 	if (error == 0) {
-		error = point_to(config, file, !note && has_client_part(config, members));
+		error = point_to(config, file, find_line_ports(config, members, notes));
 		if (error < 0 && is_new)
 			(void)unlink(file); /* nothing names it */
 	}

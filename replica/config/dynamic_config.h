@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "replica/config/configuration.h"
+#include "replica/config/port_note.h"
 #include "replica/quorum/members.h"
 #include "src/base/error.h"
 
@@ -36,9 +37,9 @@ char *dynamic_config_copies(const struct config *config);
 /* Updates the copy, if that directory exists. Returns 0 or a negative errno. */
 int dynamic_config_copy(const struct config *config, struct error *ret_error);
 
-/* Durable when it returns; 0, or a negative errno. The note (plain_port.h) may be NULL. */
+/* Durable when it returns; 0, or a negative errno. */
 int dynamic_config_store(const struct config *config, const struct members *members,
-			 const char *note, bool is_joining, struct error *ret_error);
+			 const struct port_notes *notes, bool is_joining, struct error *ret_error);
 /* NULL: nothing is proposed any more. */
 int dynamic_config_store_next(const struct config *config, const struct members *members,
 			      struct error *ret_error);

@@ -15,4 +15,6 @@ replica_config_libconfig_a_SOURCES = \
 	%D%/derived_file.c %D%/derived_file.h \
 	%D%/dynamic_config.c %D%/dynamic_config.h \
 	%D%/plain_port.c %D%/plain_port.h \
+	%D%/port_note.c %D%/port_note.h \
+	%D%/secure_port.c %D%/secure_port.h \
 	%D%/translation.c %D%/translation.h

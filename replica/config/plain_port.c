@@ -1,29 +1,10 @@
 #include "replica/config/plain_port.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/config/configuration_impl.h"
 #include "src/base/mem.h"
-#include "src/base/text.h"
-
-#define NOTE "# server %" PRId64 " keeps its plain client port: "
-#define NONE "none"
-#define AT   " at "
-
-char *plain_port_note(int64_t myid, const char *host, int port)
-{
-	return port < 0 ? mem_printf(NOTE NONE "\n", myid)
-			: mem_printf(NOTE "%d" AT "%s\n", myid, port, host ? host : "0.0.0.0");
-}
-
-void plain_port_read_note(struct config *config, const char *text, size_t size)
-{
-	free(config->port_note);
-	config->port_note = mem_printf("%.*s", (int)size, text);
-	config->port_note[strcspn(config->port_note, "\r\n")] = '\0';
-}
 
 static void take(struct config *config, const char *host, int port)
 {
@@ -38,20 +19,14 @@ static void take(struct config *config, const char *host, int port)
 /* False if there is no note for this server. clientPort wins over the note. */
 static bool take_note(struct config *config)
 {
-	char *prefix = mem_printf(NOTE, config->myid);
-	bool is_own = config->port_note && text_begins_with(config->port_note, prefix);
+	struct noted_port note = port_notes_get(&config->port_notes, PORT_PLAIN, config->myid);
 
-	if (is_own && strcmp(config->port_note + strlen(prefix), NONE) == 0)
+	if (note.is_none)
 		config->is_plain_port_fixed = true;
-	if (is_own && config->client_port < 0 && !config->is_plain_port_fixed) {
-		char *end;
-		long port = strtol(config->port_note + strlen(prefix), &end, 10);
-
-		if (port >= 0 && port <= UINT16_MAX && text_begins_with(end, AT))
-			take(config, end + strlen(AT), (int)port);
-	}
-	free(prefix);
-	return is_own;
+	if (note.host && config->client_port < 0 && !config->is_plain_port_fixed)
+		take(config, note.host, note.number);
+	free(note.host);
+	return note.is_noted;
 }
 
 static bool collides(const struct config *config, const struct quorum_server *self)
@@ -96,7 +71,7 @@ static int take_line(struct config *config, const struct quorum_server *self)
 void plain_port_read_own_line(struct config *config, const struct quorum_server *self)
 {
 	config->is_plain_port_fixed = self && !self->client_host && config->client_port < 0 &&
-				      config->secure_client_port >= 0;
+				      (config->secure_client_port >= 0 || self->secure_client_host);
 }
 
 int plain_port_choose(struct config *config, const struct quorum_server *self)

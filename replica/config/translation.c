@@ -37,6 +37,8 @@ static void configure_throttles(struct server_config *server, const struct confi
 	server->request_count_max = config->request_count_max;
 	server->drops_stale_requests = config->drop_stale_requests && config->check_stale_latency;
 	server->request_wait_max_ms = config->request_wait_max_ms;
+	server->multi_read_parts_max = config->multi_read_parts_max;
+	server->multi_read_size_max = config->multi_read_size_max;
 	server->large_request_threshold = config->large_request_threshold;
 	server->large_requests_size_max = config->large_requests_size_max;
 	server->connects = (struct bucket_config){
@@ -162,10 +164,13 @@ struct replica_config translate_config(const struct config *config, bool has_dat
 		.reconfig = {.is_standalone_enabled = config->standalone_enabled,
 			     .may_have_several_addresses = config->multi_address,
 			     .has_extended_types = config->extended_types,
+			     .can_serve_tls = config_can_serve_tls(config),
 			     .myid = config->myid,
 			     .plain = {config->client_port_address, config->client_port},
 			     .secure = {config->secure_client_port_address,
-					config->secure_client_port},
+					config->is_secure_port_of_line
+						? -1
+						: config->secure_client_port},
 			     .admin = {config->http.address,
 				       config->http.is_enabled ? config->http.port : 0}},
 	};

@@ -21,6 +21,7 @@
 #include "replica/driver/driver_members.h"
 #include "replica/driver/driver_memory.h"
 #include "replica/driver/driver_metrics.h"
+#include "replica/driver/driver_move.h"
 #include "replica/driver/driver_open.h"
 #include "replica/driver/driver_past.h"
 #include "replica/driver/driver_peers.h"
@@ -208,8 +209,8 @@ static void set_timer(struct driver *driver)
 		due_ms = min_ms(due_ms, driver->wrong_tree->retry_ms);
 	if (is_lingering(driver))
 		due_ms = min_ms(due_ms, whole_of(driver)->stop_ms);
-	if (driver->ports->move_due_ms != 0)
-		due_ms = min_ms(due_ms, driver->ports->move_due_ms);
+	if (driver_move_due_ms(driver) != 0)
+		due_ms = min_ms(due_ms, driver_move_due_ms(driver));
 	if (whole_of(driver)->late_turns > 0 || driver_words_have_work(driver))
 		due_ms = now_ms;
 	whole_of(driver)->due_ms = due_ms;
@@ -493,7 +494,8 @@ static void release(struct driver *driver)
 	free(driver->data_path);
 	free(driver->log_path);
 	free(driver->ports->address);
-	free(driver->ports->client_host);
+	free(driver->ports->plain.host);
+	free(driver->ports->secure.host);
 	loop_hook_remove(&whole_of(driver)->hook);
 	(void)uv_poll_stop(&whole_of(driver)->news); /* always 0 */
 	(void)close(driver->news_fd);

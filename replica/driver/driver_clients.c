@@ -472,8 +472,8 @@ static void open_own_client(struct driver *driver, struct client_socket *client)
 {
 	char host[CONN_ADDRESS_SIZE] = "";
 
-	if (driver->ports->listener && !address_is_any(driver->ports->client_host))
-		listener_host(driver->ports->listener, host);
+	if (driver->ports->plain.listener && !address_is_any(driver->ports->plain.host))
+		listener_host(driver->ports->plain.listener, host);
 	if (!*host || strncmp(host, "127.", 4) == 0)
 		(void)snprintf(host, sizeof(host), "%s", conn_peer_host(client->conn));
 	replica_client_opened(driver->replica, client->id, host);
@@ -540,6 +540,16 @@ void driver_drop_sessionless(struct driver *driver)
 				     (uint64_t)driver->config->sessionless_timeout_ms);
 		close_client(driver, client, "it did not request a session in time");
 		driver_pump(driver);
+	}
+}
+
+void driver_close_plain_clients(struct driver *driver)
+{
+	list_for_each (&driver->ports->clients.all, at) {
+		struct client_socket *client = list_item(at, struct client_socket, link);
+
+		if (client->conn && !client->is_own && !conn_has_tls(client->conn))
+			close_client(driver, client, "the plain port has closed");
 	}
 }
 

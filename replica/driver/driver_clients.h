@@ -18,6 +18,8 @@ void driver_update_clients(struct driver *driver);
 void driver_perform_client(struct driver *driver, const struct server_action *action);
 /* Enforce the memory limit. Report one closed connection to the replica; false if none was left. */
 bool driver_report_closed(struct driver *driver);
+/* Close the connections without TLS, except those of the own mount. Their sessions go on. */
+void driver_close_plain_clients(struct driver *driver);
 /* Close all connections without a report to the replica. */
 void driver_close_clients(struct driver *driver);
 

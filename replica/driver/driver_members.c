@@ -6,8 +6,7 @@
 #include <string.h>
 
 #include "replica/config/dynamic_config.h"
-#include "replica/config/plain_port.h"
-#include "replica/driver/driver_listen.h"
+#include "replica/driver/driver_move.h"
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/store/store_chore.h"
@@ -18,21 +17,6 @@
 enum { ELECTION_RETRY_MS = 5000 };
 
 /* ---- files ---- */
-
-/* NULL if the next start can obey the own line. */
-static char *make_note(const struct driver *driver)
-{
-	const struct config *config = driver->config;
-	const struct driver_ports *ports = driver->ports;
-	bool has_part = driver->self->client_host != NULL;
-
-	if (config->is_plain_port_fixed)
-		return has_part ? plain_port_note(config->myid, NULL, -1) : NULL;
-	if (has_part ? ports->move_due_ms != 0
-		     : ports->was_in_line && config->secure_client_port < 0)
-		return plain_port_note(config->myid, ports->client_host, ports->client_port);
-	return NULL;
-}
 
 /* A failure must not stop the server: the same mistake is likely on all members. */
 static struct error copy_members(const struct config *config)
@@ -52,7 +36,7 @@ struct members_chore {
 	struct driver *driver;    /* The log worker reads only its config, which never changes. */
 	struct members committed; /* It is empty if its file stays as it is. */
 	struct members last_seen; /* It is empty if nothing is proposed. */
-	char *note;
+	struct port_notes notes;
 	bool is_joining;
 	struct error copy_warning;
 };
@@ -63,7 +47,7 @@ static int write_members(struct store_chore *chore, struct error *ret_error)
 	const struct config *config = files->driver->config;
 
 	if (files->committed.count > 0) {
-		int error = dynamic_config_store(config, &files->committed, files->note,
+		int error = dynamic_config_store(config, &files->committed, &files->notes,
 						 files->is_joining, ret_error);
 
 		if (error < 0)
@@ -82,7 +66,7 @@ static void on_members_written(struct store_chore *chore)
 		files->driver->peers->copy_warning = files->copy_warning;
 	members_release(&files->committed);
 	members_release(&files->last_seen);
-	free(files->note);
+	port_notes_release(&files->notes);
 	free(files);
 }
 
@@ -96,7 +80,7 @@ static void store_members(struct driver *driver, bool has_moved)
 	*files = (struct members_chore){
 		.chore = {.run = write_members, .done = on_members_written},
 		.driver = driver,
-		.note = make_note(driver),
+		.notes = driver_port_notes(driver),
 	};
 	if (members->version != driver->peers->members_version ||
 	    (has_moved && members->version > 0))
@@ -156,10 +140,7 @@ void driver_begin_servers(struct driver *driver)
 	/* Without a version or without data, the own line may be the operator's addition. */
 	driver->peers->is_joining = config->is_joiner || config_version(config) == 0 ||
 				    standing_traits(store_state(driver->store)->standing).is_blank;
-	driver->ports->was_in_line = config->is_client_port_of_line || driver->self->client_host;
-	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
-	    driver->self->client_host)
-		driver->ports->move_due_ms = loop_now_ms(driver->loop);
+	driver_begin_moves(driver);
 	driver->peers->copy_warning = copy_members(config);
 	tell_sasl(driver);
 }
@@ -181,23 +162,6 @@ static void keep_self(struct driver_servers *servers, const struct driver_server
 }
 
 /* ---- where it listens ---- */
-
-/* Of a line without a client part clientPort is the place, and nobody else's business. */
-static bool is_same_client_place(const struct quorum_server *a, const struct quorum_server *b)
-{
-	return !b->client_host || (a->client_host && strcmp(a->client_host, b->client_host) == 0 &&
-				   a->client_port == b->client_port);
-}
-
-/* Without a secure port, the server keeps its plain one (make_note). */
-static void warn_of_dropped_port(const struct driver *driver)
-{
-	if (driver->config->secure_client_port >= 0 && !driver->config->is_plain_port_fixed)
-		log_warn("node",
-			 "this server's new line has no client port, so port %d closes at the next "
-			 "restart unless clientPort is set",
-			 driver->ports->client_port);
-}
 
 /* After a failure the old port stays open, so that a reconfig back to it reaches this server. */
 static void move_election(struct driver *driver)
@@ -253,7 +217,6 @@ void driver_follow_members(struct driver *driver)
 	size_t count_max = zab_members(zab)->count + (last_seen ? last_seen->count : 0) + 1;
 	const struct quorum_server *old_self = driver->self;
 	const struct quorum_server *self;
-	bool has_moved;
 
 	*servers = (struct driver_servers){
 		.servers = mem_zalloc(count_max * sizeof(*servers->servers))};
@@ -265,17 +228,9 @@ void driver_follow_members(struct driver *driver)
 	peers_election_set_servers(driver->peers->election, servers->servers, servers->count);
 	tls_setup_set_servers(&driver->tls, servers->servers, servers->count);
 	tell_sasl(driver);
-	has_moved = !is_same_client_place(old_self, self);
 	if (!is_same_election_place(old_self, self))
 		move_peers(driver, self);
-	if (has_moved) {
-		driver->ports->was_in_line = true;
-		driver->ports->move_due_ms = 0;
-		driver_move_clients(driver);
-	}
-	if (old_self->client_host && !self->client_host)
-		warn_of_dropped_port(driver);
-	store_members(driver, has_moved);
+	store_members(driver, driver_follow_own_line(driver, old_self));
 	driver_release_servers(&before);
 }
 
@@ -286,13 +241,9 @@ static bool is_due(const struct driver *driver, msec_t due_ms)
 
 void driver_repeat_moves(struct driver *driver)
 {
-	const struct driver_ports *ports = driver->ports;
-
 	if (is_due(driver, driver->peers->move.due_ms) && driver->peers->election)
 		move_election(driver);
-	if (!is_due(driver, ports->move_due_ms) || !driver->replica)
-		return;
-	driver_move_clients(driver);
-	if (ports->move_due_ms == 0 && driver->config->reconfig_enabled)
+	if (is_due(driver, driver_move_due_ms(driver)) && driver->replica &&
+	    driver_move_clients(driver) && driver->config->reconfig_enabled)
 		store_members(driver, true);
 }

@@ -4,17 +4,22 @@
 #include "replica/driver/driver_impl.h"
 #include "replica/driver/fourletter.h"
 
-/* The parts clients, listen and turn own these fields, and driver_words.c reports on them. */
+/* The plain or the TLS client port. */
+struct driver_port {
+	struct listener *listener; /* It is NULL while the port is closed. */
+	char *host;           /* The listener is bound to this host; NULL means all addresses. */
+	int number;           /* It is -1 if there is no such port. */
+	bool was_in_line;     /* The own line has named the port, so zoo.cfg may lack it. */
+	msec_t move_due_ms;   /* The own line names another place, which is tried then; or 0. */
+	bool has_failed_move; /* The log has reported that this place can't be used. */
+};
+
+/* The parts clients, listen, move and turn own these fields, and driver_words.c reports on them. */
 struct driver_ports {
-	struct listener *listener;        /* It is NULL while there is no plain port. */
-	struct listener *secure_listener; /* It listens on secureClientPort. */
-	struct listener *mount_listener;  /* It serves the own mount, if there is one. */
-	char *client_host;      /* The listener is bound to this host; NULL means all addresses. */
-	int client_port;        /* It is -1 if there is no plain port. */
-	int secure_client_port; /* It is -1 if there is no secure port. */
-	char *address;          /* Clients on this machine reach the server here. */
-	bool was_in_line;       /* The own line has named the plain port, so zoo.cfg may lack it. */
-	msec_t move_due_ms;     /* A failed move of the port is tried again then; else it is 0. */
+	struct driver_port plain;
+	struct driver_port secure;
+	struct listener *mount_listener; /* It serves the own mount, if there is one. */
+	char *address;                   /* Clients on this machine reach the server here. */
 	struct clients clients;
 	struct conn_pool pool;   /* It keeps the connections that have requested a session. */
 	struct http *lenders[2]; /* These HTTP ports, which may be NULL, lend descriptors to it. */

@@ -132,8 +132,8 @@ static void set_settings(const struct driver *driver, struct admin_settings *set
 	const struct config *config = driver->config;
 
 	*settings = (struct admin_settings){
-		.client_port = driver->ports->client_port,
-		.secure_client_port = driver->ports->secure_client_port,
+		.client_port = driver->ports->plain.number,
+		.secure_client_port = driver->ports->secure.number,
 		.http_port = driver->admin->http ? http_port(driver->admin->http) : -1,
 		.hostname = driver->admin->hostname,
 		.data_dir = driver->data_path,

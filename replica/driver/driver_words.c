@@ -51,8 +51,8 @@ void driver_monitor(const struct driver *driver, struct monitor *monitor)
 		.client_memory_size_max = driver->memory->size_max,
 		.client_descriptor_count = driver->ports->pool.kept_count,
 		.client_descriptor_count_max = count_possible_clients(driver),
-		.handshake_count = listener_handshake_count(driver->ports->listener) +
-				   listener_handshake_count(driver->ports->secure_listener),
+		.handshake_count = listener_handshake_count(driver->ports->plain.listener) +
+				   listener_handshake_count(driver->ports->secure.listener),
 		.has_observers = driver->config->observer_master_port > 0,
 		.word_count = driver->measures->word_count,
 		.uptime_ms = now_ms - driver->measures->started_ms,
@@ -80,8 +80,8 @@ static struct fourletter_view look(struct driver *driver, struct monitor *monito
 		.metrics = driver->metrics,
 		.data_dir = driver->data_path,
 		.log_dir = driver->log_path,
-		.client_port = driver->ports->client_port,
-		.secure_client_port = driver->ports->secure_client_port,
+		.client_port = driver->ports->plain.number,
+		.secure_client_port = driver->ports->secure.number,
 		.word_count = &driver->measures->word_count,
 		.trace_mask = &driver->measures->trace_mask,
 		.now_ms = loop_now_ms(driver->loop),

@@ -16,6 +16,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_members.c %D%/driver_members.h \
 	%D%/driver_memory.c %D%/driver_memory.h \
 	%D%/driver_metrics.c %D%/driver_metrics.h \
+	%D%/driver_move.c %D%/driver_move.h \
 	%D%/driver_open.c %D%/driver_open.h \
 	%D%/driver_past.c %D%/driver_past.h \
 	%D%/driver_peers.c %D%/driver_peers.h \

@@ -114,19 +114,6 @@ static bool collide(struct loop *loop, const struct port *a, const struct port *
 	return strcmp(texts[0], texts[1]) == 0;
 }
 
-bool preflight_is_client_port_taken(struct loop *loop, const struct config *config,
-				    const struct quorum_server *self)
-{
-	const struct port client = {"clientPort", self->client_host, self->client_port, false};
-	struct port ports[PORTS_MAX];
-	size_t count = list_ports(config, self, ports);
-
-	for (size_t i = 0; i < count; i++)
-		if (collide(loop, &client, &ports[i]))
-			return true;
-	return false;
-}
-
 bool preflight_is_peer_port(struct loop *loop, const struct config *config,
 			    const struct quorum_server *self, const char *host, int port)
 {
@@ -140,7 +127,7 @@ bool preflight_is_peer_port(struct loop *loop, const struct config *config,
 	return false;
 }
 
-/* A client port gives way to a port for peers that a reconfig has chosen (driver_listen.h). */
+/* A client port gives way to a port for peers that a reconfig has chosen (driver_move.h). */
 static bool gives_way(const struct config *config, const struct port *a, const struct port *b)
 {
 	return config_version(config) > 0 && a->is_for_peers != b->is_for_peers;

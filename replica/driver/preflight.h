@@ -22,9 +22,6 @@ int preflight_check(struct loop *loop, const struct config *config, struct error
 int preflight_try_ports(struct loop *loop, const struct config *config, struct buf *notes,
 			struct error *ret_error);
 
-/* Whether the client address of this line collides with another port that the server needs. */
-bool preflight_is_client_port_taken(struct loop *loop, const struct config *config,
-				    const struct quorum_server *self);
 /* Whether a client port collides with a quorum or election port of this line. */
 bool preflight_is_peer_port(struct loop *loop, const struct config *config,
 			    const struct quorum_server *self, const char *host, int port);

@@ -187,12 +187,20 @@ void tls_setup_set_servers(struct tls_setup *setup, const struct quorum_server *
 	free(hosts);
 }
 
+int tls_setup_open_clients(struct tls_setup *setup, const struct config *config, struct loop *loop,
+			   struct error *ret_error)
+{
+	if (setup->clients || open_clients(setup, &config->client_tls, loop, ret_error) == 0)
+		return 0;
+	return refuse(config, "ssl.", ret_error);
+}
+
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
 		   struct error *ret_error)
 {
 	if ((config->secure_client_port >= 0 || config->client_port_unification) &&
-	    open_clients(setup, &config->client_tls, loop, ret_error) < 0)
-		return refuse(config, "ssl.", ret_error);
+	    tls_setup_open_clients(setup, config, loop, ret_error) < 0)
+		return -EINVAL;
 	if (!config_is_ensemble(config) ||
 	    !(config->quorum_has_tls || config->quorum_port_unification))
 		return 0;

@@ -32,6 +32,9 @@ void tls_setup_note_unapplied(struct tls_setup *setup, const char *key, const ch
  */
 int tls_setup_open(struct tls_setup *setup, const struct config *config, struct loop *loop,
 		   struct error *ret_error);
+/* The same for a client port that a reconfig adds. It does nothing if `clients` is set. */
+int tls_setup_open_clients(struct tls_setup *setup, const struct config *config, struct loop *loop,
+			   struct error *ret_error);
 /*
  * For the AdminServer's port, by the common stores of ssl.quorum.*, as in Apache's server. The
  * certificates that are there when a visitor comes count. As above. Call it once, before the thread

@@ -88,6 +88,8 @@ static int add_server(struct members *members, const char *key, const char *valu
 	if (quorum_server_parse(member.sid, value, &server, &why) < 0)
 		return -EBADMSG;
 	member.is_observer = server.is_observer;
+	member.has_client_port = server.client_host != NULL;
+	member.has_secure_port = server.secure_client_host != NULL;
 	quorum_server_release(&server);
 	member.address = mem_strdup(value);
 	insert(members, &member);
@@ -259,6 +261,22 @@ int members_parse(struct bytes text, struct members *ret_members)
 	return 0;
 }
 
+zxid_t members_parse_version(struct bytes text)
+{
+	const struct property *line = NULL;
+	struct members members = {0};
+	struct properties properties;
+	zxid_t version = -1;
+
+	properties_init(&properties);
+	if (bytes_size(text) > 0 && properties_parse(&properties, text.data, bytes_size(text)) == 0)
+		line = properties_find(&properties, "version");
+	if (line && set_version(&members, line->key, line->value) == 0)
+		version = members.version;
+	properties_release(&properties);
+	return version;
+}
+
 static void write_group(const struct members *members, size_t first, struct buf *text)
 {
 	int64_t group = members->members[first].group;
@@ -343,7 +361,7 @@ static bool is_same_text(const char *a, const char *b)
 	return a == b || (a && b && strcmp(a, b) == 0);
 }
 
-static bool is_same_server(const struct quorum_server *a, const struct quorum_server *b)
+static bool is_same_peer(const struct quorum_server *a, const struct quorum_server *b)
 {
 	if (a->is_observer != b->is_observer || a->address_count != b->address_count)
 		return false;
@@ -355,7 +373,26 @@ static bool is_same_server(const struct quorum_server *a, const struct quorum_se
 		    x->election_port != y->election_port)
 			return false;
 	}
+	return true;
+}
+
+static bool is_same_plain_part(const struct quorum_server *a, const struct quorum_server *b)
+{
 	return is_same_text(a->client_host, b->client_host) && a->client_port == b->client_port;
+}
+
+static bool is_same_server(const struct quorum_server *a, const struct quorum_server *b)
+{
+	return is_same_peer(a, b) && is_same_plain_part(a, b) &&
+	       is_same_text(a->secure_client_host, b->secure_client_host) &&
+	       a->secure_client_port == b->secure_client_port;
+}
+
+static bool is_same_or_stripped(const struct quorum_server *line, const struct quorum_server *full)
+{
+	if (line->secure_client_host || !full->secure_client_host)
+		return is_same_server(line, full);
+	return is_same_peer(line, full) && (!line->client_host || is_same_plain_part(line, full));
 }
 
 typedef bool compare_servers_fn(const struct quorum_server *a, const struct quorum_server *b);
@@ -377,15 +414,36 @@ static bool compare_lines(const struct member *a, const struct member *b,
 	return is_same;
 }
 
-bool members_equal(const struct members *a, const struct members *b)
+static bool compare_all_lines(const struct members *a, const struct members *b,
+			      compare_servers_fn *is_equal)
 {
 	if (a->count != b->count)
 		return false;
 	for (size_t i = 0; i < a->count; i++)
 		if (a->members[i].sid != b->members[i].sid ||
-		    !compare_lines(&a->members[i], &b->members[i], is_same_server))
+		    !compare_lines(&a->members[i], &b->members[i], is_equal))
 			return false;
 	return true;
+}
+
+bool members_equal(const struct members *a, const struct members *b)
+{
+	return compare_all_lines(a, b, is_same_server);
+}
+
+bool members_have_secure_port(const struct members *members)
+{
+	for (size_t i = 0; i < members->count; i++)
+		if (members->members[i].has_secure_port)
+			return true;
+	return false;
+}
+
+bool members_is_stripped(const struct members *stripped, const struct members *full)
+{
+	return stripped->version == full->version && stripped->has_groups == full->has_groups &&
+	       compare_all_lines(stripped, full, is_same_or_stripped) &&
+	       !members_equal(stripped, full);
 }
 
 static bool find_missing_voter(const struct members *from, const struct members *in,

@@ -35,6 +35,8 @@ struct member {
 	int64_t group;  /* MEMBER_NO_GROUP: in none */
 	/* The value of its server line, without escapes: "host:port:port:participant;..." */
 	char *address;
+	bool has_client_port; /* The line has a plain part. */
+	bool has_secure_port; /* The line has a secure part. */
 };
 
 struct members {
@@ -56,6 +58,8 @@ struct members {
  * then. Of two lines with one key the later counts, as in Java.
  */
 int members_parse(struct bytes text, struct members *ret_members);
+/* Return the version of a text that members_parse refuses, or -1 if that is unreadable too. */
+zxid_t members_parse_version(struct bytes text);
 void members_copy(struct members *ret_copy, const struct members *members);
 void members_release(struct members *members); /* takes a zeroed one */
 
@@ -72,6 +76,15 @@ size_t members_voter_count(const struct members *members);
 
 /* Whether sids, roles and addresses are the same (QuorumVerifier.equals). */
 bool members_equal(const struct members *a, const struct members *b);
+
+/* Return whether any line has a secure part. */
+bool members_have_secure_port(const struct members *members);
+
+/*
+ * Return whether stripped is full without some secure parts, and perhaps without the plain parts
+ * of the same lines. A server that does not know secure parts has such a copy of a configuration.
+ */
+bool members_is_stripped(const struct members *stripped, const struct members *full);
 
 /* The first that is a voter in one of the two alone; false: there is none. */
 bool members_find_odd_voter(const struct members *a, const struct members *b, int64_t *ret_sid);

@@ -13,7 +13,8 @@
 enum { PARTS_MAX = 5, PORT_MAX = 65535 };
 
 static const char grammar[] =
-	"needs host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]";
+	"needs host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]"
+	"[;[clientHost:]secureClientPort]";
 
 /*
  * Cuts text at its colons, in place, but not at those inside brackets, and
@@ -123,22 +124,22 @@ static int parse_addresses(struct quorum_server *server, char *text, struct erro
 	return error;
 }
 
-/* What is behind the ';'. */
-static int parse_client_part(struct quorum_server *server, char *text, struct error *ret_error)
+/* Reads [host:]port. A part that is missing or empty leaves the outputs as they are. */
+static int parse_client_part(char *text, const char *name, char **ret_host, int *ret_port,
+			     struct error *ret_error)
 {
 	char *parts[PARTS_MAX];
 	size_t count;
 
-	if (strchr(text, ';'))
-		return error_set(ret_error, -EINVAL, "more than one ';'");
+	if (!text || !*(text = text_trim(text, " \t")))
+		return 0;
 	count = split_at_colons(text, parts);
 	if (count < 1 || count > 2)
 		return error_set(ret_error, -EINVAL, "%s", grammar);
-	if (!parse_port(parts[count - 1], &server->client_port))
-		return error_set(ret_error, -EINVAL, "'%s' is not a valid client port",
-				 parts[count - 1]);
-	return parse_host(count == 2 && *parts[0] ? parts[0] : "0.0.0.0", &server->client_host,
-			  ret_error);
+	if (!parse_port(parts[count - 1], ret_port))
+		return error_set(ret_error, -EINVAL, "'%s' is not a valid %s", parts[count - 1],
+				 name);
+	return parse_host(count == 2 && *parts[0] ? parts[0] : "0.0.0.0", ret_host, ret_error);
 }
 
 int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret_server,
@@ -146,14 +147,18 @@ int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret
 {
 	struct quorum_server server = {.id = id, .weight = 1};
 	char *text = mem_strdup(value);
-	char *client = strchr(text, ';');
-	int error;
+	char *rest = text;
+	int error = parse_addresses(&server, strsep(&rest, ";"), ret_error);
 
-	if (client)
-		*client++ = '\0';
-	error = parse_addresses(&server, text, ret_error);
-	if (error == 0 && client)
-		error = parse_client_part(&server, text_trim(client, " \t"), ret_error);
+	if (error == 0)
+		error = parse_client_part(strsep(&rest, ";"), "client port", &server.client_host,
+					  &server.client_port, ret_error);
+	if (error == 0)
+		error = parse_client_part(strsep(&rest, ";"), "TLS port",
+					  &server.secure_client_host, &server.secure_client_port,
+					  ret_error);
+	if (error == 0 && rest)
+		error = error_set(ret_error, -EINVAL, "more than two ';'");
 	free(text);
 	if (error < 0)
 		quorum_server_release(&server);
@@ -167,6 +172,7 @@ void quorum_server_release(struct quorum_server *server)
 	for (size_t i = 0; i < server->address_count; i++)
 		free(server->addresses[i].host);
 	free(server->client_host);
+	free(server->secure_client_host);
 	*server = (struct quorum_server){0};
 }
 
@@ -178,6 +184,8 @@ void quorum_server_copy(struct quorum_server *ret_copy, const struct quorum_serv
 		copy.addresses[i].host = mem_strdup(server->addresses[i].host);
 	if (server->client_host)
 		copy.client_host = mem_strdup(server->client_host);
+	if (server->secure_client_host)
+		copy.secure_client_host = mem_strdup(server->secure_client_host);
 	*ret_copy = copy;
 }
 
@@ -185,6 +193,15 @@ void quorum_server_copy(struct quorum_server *ret_copy, const struct quorum_serv
 static void write_host(struct buf *text, const char *host)
 {
 	buf_printf(text, strchr(host, ':') ? "[%s]" : "%s", host);
+}
+
+static void write_client_part(struct buf *text, const char *host, int port)
+{
+	buf_append_text(text, ";");
+	if (!host)
+		return;
+	write_host(text, host);
+	buf_printf(text, ":%d", port);
 }
 
 void quorum_server_write(struct buf *text, const struct quorum_server *server)
@@ -199,11 +216,10 @@ void quorum_server_write(struct buf *text, const struct quorum_server *server)
 		buf_printf(text, ":%d:%d", at->quorum_port, at->election_port);
 	}
 	buf_append_text(text, server->is_observer ? ":observer" : ":participant");
-	if (server->client_host) {
-		buf_append_text(text, ";");
-		write_host(text, server->client_host);
-		buf_printf(text, ":%d", server->client_port);
-	}
+	if (server->client_host || server->secure_client_host)
+		write_client_part(text, server->client_host, server->client_port);
+	if (server->secure_client_host)
+		write_client_part(text, server->secure_client_host, server->secure_client_port);
 	buf_append_text(text, "\n");
 }
 
@@ -257,4 +273,10 @@ bool quorum_server_has_client_port(const struct quorum_server *server, const cha
 {
 	return port > 0 && server->client_host && server->client_port == port &&
 	       overlap(server->client_host, host);
+}
+
+bool quorum_server_has_secure_port(const struct quorum_server *server, const char *host, int port)
+{
+	return port > 0 && server->secure_client_host && server->secure_client_port == port &&
+	       overlap(server->secure_client_host, host);
 }

@@ -12,8 +12,13 @@
  * One server of the ensemble, as a server.N line describes it
  * (QuorumPeer.QuorumServer):
  *
- *	server.N = address[|address...][;[clienthost:]clientport]
+ *	server.N = address[|address...][;[plain][;[secure]]]
  *	address  = host:quorumPort:electionPort[:participant|observer]
+ *	plain    = [host:]clientPort
+ *	secure   = [host:]secureClientPort
+ *
+ * The secure part is new in ZooKeeper 3.10. Apache's earlier servers ignore both client parts of
+ * such a line, and zkfsd 1.2.0 and earlier can't read it.
  *
  * An IPv6 host is written in brackets and kept without them.
  */
@@ -30,8 +35,10 @@ struct quorum_server {
 	bool is_observer;
 	size_t address_count; /* at least 1 */
 	struct quorum_address addresses[QUORUM_SERVER_ADDRESSES_MAX];
-	char *client_host; /* "0.0.0.0" if only the port was given; NULL without a client part */
+	char *client_host; /* "0.0.0.0" if only the port was given; NULL without a plain part */
 	int client_port;
+	char *secure_client_host; /* the same for the secure part */
+	int secure_client_port;
 	int64_t weight; /* 1 unless weight.N says otherwise */
 	int line;       /* in the file it came from */
 };
@@ -45,7 +52,7 @@ int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret
 void quorum_server_release(struct quorum_server *server);
 void quorum_server_copy(struct quorum_server *ret_copy, const struct quorum_server *server);
 
-/* The whole line, as Apache's servers write it: with the role, and both parts of the client's. */
+/* The whole line, as Apache's servers write it: with the role, and each port with its host. */
 void quorum_server_write(struct buf *text, const struct quorum_server *server);
 
 /* Whether peers reach both at the same hosts and quorum ports. */
@@ -57,5 +64,6 @@ bool quorum_server_shares_place(const struct quorum_server *a, const struct quor
 /* Whether a listener at host (NULL: all addresses) and port would collide with one of this line. */
 bool quorum_server_has_peer_port(const struct quorum_server *server, const char *host, int port);
 bool quorum_server_has_client_port(const struct quorum_server *server, const char *host, int port);
+bool quorum_server_has_secure_port(const struct quorum_server *server, const char *host, int port);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "replica/quorum/members.h"
 #include "replica/quorum/quorum_server.h"
+#include "replica/zab/secure_lines.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/base/text.h"
@@ -83,6 +84,9 @@ static bool has_port(const struct quorum_server *server, const char *host, int p
 	if (server->client_host && server->client_port == port &&
 	    strcmp(server->client_host, host) == 0)
 		return true;
+	if (server->secure_client_host && server->secure_client_port == port &&
+	    strcmp(server->secure_client_host, host) == 0)
+		return true;
 	for (size_t i = 0; i < server->address_count; i++) {
 		const struct quorum_address *at = &server->addresses[i];
 
@@ -97,6 +101,9 @@ static bool share_a_port(const struct quorum_server *a, const struct quorum_serv
 {
 	if (a->client_host && !is_anybodys(a->client_host) &&
 	    has_port(b, a->client_host, a->client_port))
+		return true;
+	if (a->secure_client_host && !is_anybodys(a->secure_client_host) &&
+	    has_port(b, a->secure_client_host, a->secure_client_port))
 		return true;
 	for (size_t i = 0; i < a->address_count; i++) {
 		const struct quorum_address *at = &a->addresses[i];
@@ -224,6 +231,38 @@ static enum zk_code explain(const struct buf *lines, struct error *ret_error)
 
 /* ---- lines with which a server could not start ---- */
 
+static const char *find_fault_within(const struct quorum_server *server)
+{
+	const char *secure_host = server->secure_client_host;
+
+	if (server->client_host &&
+	    quorum_server_has_peer_port(server, server->client_host, server->client_port))
+		return "its client port is also its quorum or election port";
+	if (secure_host &&
+	    quorum_server_has_peer_port(server, secure_host, server->secure_client_port))
+		return "its TLS port is also its quorum or election port";
+	if (secure_host &&
+	    quorum_server_has_client_port(server, secure_host, server->secure_client_port))
+		return "its TLS port is also its plain client port";
+	return NULL;
+}
+
+static const char *find_fault_of_leader(const struct reconfig_rules *rules,
+					const struct quorum_server *server)
+{
+	if (!server->secure_client_host &&
+	    quorum_server_has_client_port(server, rules->secure.host, rules->secure.number))
+		return "the port after ';' is for plain text, but is its secureClientPort; leave "
+		       "it out";
+	if (quorum_server_has_client_port(server, rules->admin.host, rules->admin.number))
+		return "its client port is also its admin.serverPort";
+	if (quorum_server_has_secure_port(server, rules->admin.host, rules->admin.number))
+		return "its TLS port is also its admin.serverPort";
+	if (server->secure_client_host && !rules->can_serve_tls)
+		return "it has a TLS port, but no usable ssl.keyStore and ssl.trustStore settings";
+	return NULL;
+}
+
 /*
  * The leader knows only its own zoo.cfg. Another server survives a client port that it can't use,
  * but not such a quorum or election port, so for those it is taken to have the leader's ports.
@@ -231,29 +270,32 @@ static enum zk_code explain(const struct buf *lines, struct error *ret_error)
 static const char *find_fault(const struct reconfig_rules *rules,
 			      const struct quorum_server *server)
 {
-	bool is_own = server->id == rules->myid;
+	const char *fault = find_fault_within(server);
 
 	if (server->address_count > 1 && !rules->may_have_several_addresses)
 		return "several addresses need multiAddress.enabled=true";
 	if (rules->has_extended_types && server->id > EXTENDED_SID_MAX)
 		return "with extendedTypesEnabled, the largest ID is 254";
-	if (server->client_host &&
-	    quorum_server_has_peer_port(server, server->client_host, server->client_port))
-		return "its client port is also its quorum or election port";
+	if (fault)
+		return fault;
 	if (!server->client_host &&
 	    quorum_server_has_peer_port(server, rules->plain.host, rules->plain.number))
 		return "its quorum or election port is the leader's clientPort";
-	if (quorum_server_has_peer_port(server, rules->secure.host, rules->secure.number))
+	if (!server->secure_client_host &&
+	    quorum_server_has_peer_port(server, rules->secure.host, rules->secure.number))
 		return "its quorum or election port is the leader's secureClientPort";
 	if (quorum_server_has_peer_port(server, rules->admin.host, rules->admin.number))
 		return "its quorum or election port is the leader's admin.serverPort";
-	if (is_own &&
-	    quorum_server_has_client_port(server, rules->secure.host, rules->secure.number))
-		return "the port after ';' is for plain text, but is its secureClientPort; leave "
-		       "it out";
-	if (is_own && quorum_server_has_client_port(server, rules->admin.host, rules->admin.number))
-		return "its client port is also its admin.serverPort";
-	return NULL;
+	return server->id == rules->myid ? find_fault_of_leader(rules, server) : NULL;
+}
+
+/* After a restart, Apache's server would have no client port, and 1.0.0 would fail. */
+static bool loses_all_ports(const struct reconfig_rules *rules, const struct member *old,
+			    const struct member *member)
+{
+	if (member->has_client_port || member->has_secure_port)
+		return false;
+	return old->has_secure_port || (old->has_client_port && rules->secure.number <= 0);
 }
 
 static enum zk_code check_line(const struct reconfig_rules *rules, const struct member *old,
@@ -267,9 +309,7 @@ static enum zk_code check_line(const struct reconfig_rules *rules, const struct 
 	if (quorum_server_parse(member->sid, member->address, &server, ret_error) < 0)
 		return ZK_BADARGUMENTS;
 	fault = find_fault(rules, &server);
-	/* After a restart, Apache's servers would have no client port, and 1.0.0 would fail. */
-	if (is_added && old && strchr(old->address, ';') && !server.client_host &&
-	    rules->secure.number <= 0)
+	if (is_added && old && loses_all_ports(rules, old, member))
 		fault = "its present line has its client port, so the new line needs one too";
 	quorum_server_release(&server);
 	return fault ? error_set(ret_error, ZK_BADARGUMENTS, "server.%" PRId64 ": %s", member->sid,
@@ -315,6 +355,15 @@ static enum zk_code check(const struct zab *zab, const struct reconfig_rules *ru
 			  const struct members *members, bool is_incremental,
 			  struct error *ret_error)
 {
+	int64_t old_sid;
+	const char *old_version = secure_lines_find_old_server(zab, members, &old_sid);
+
+	if (old_version)
+		return error_set(ret_error, ZK_BADARGUMENTS,
+				 "server %" PRId64
+				 " runs %s, which can't read a server line with a "
+				 "TLS port; upgrade it first",
+				 old_sid, old_version);
 	for (size_t i = 0; i < members->count; i++) {
 		const struct member *member = &members->members[i];
 

@@ -17,6 +17,7 @@ struct reconfig_rules {
 	bool is_standalone_enabled;      /* standaloneEnabled: two voters at least are left */
 	bool may_have_several_addresses; /* multiAddress.enabled: else no server would start */
 	bool has_extended_types;
+	bool can_serve_tls; /* The leader has the stores that a TLS port needs. */
 	int64_t myid;
 	struct reconfig_port plain, secure, admin;
 };

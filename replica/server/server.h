@@ -89,6 +89,8 @@ struct server_config {
 	int32_t large_request_threshold; /* bytes above which a request is large; 0 or less: none is
 					  */
 	int32_t large_requests_size_max; /* of all large ones that are in process */
+	int32_t multi_read_parts_max;    /* multiRead.maxOps; 0 or less: no limit */
+	int64_t multi_read_size_max;     /* multiRead.maxResponseBytes; 0 or less: no limit */
 	size_t output_size_max; /* One event may copy this much into the outputs of all connections.
 				 */
 	size_t memory_size_max; /* It is at most clientMemoryLimitMb, in bytes. */

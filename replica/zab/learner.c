@@ -547,8 +547,14 @@ static void take_config(struct zab *zab, struct bytes text)
 {
 	struct members members = {0};
 
-	if (bytes_size(text) <= 1 || members_parse(text, &members) < 0)
+	if (bytes_size(text) <= 1)
 		return;
+	if (members_parse(text, &members) < 0) {
+		zab_refuse_unreadable(zab, members_parse_version(text));
+		if (!zab->is_dead)
+			zab_log(zab, LOG_LEVEL_WARN, "the leader's configuration can't be read");
+		return;
+	}
 	/* An observer master's lines may be others than the leader's. */
 	if (zab->follow->leader == zab->vote.leader) {
 		(void)voter_sets_add(&zab->follow->joint, &members); /* checked by the leader */
@@ -593,7 +599,7 @@ static void take_newleader(struct zab *zab, const struct zab_packet *packet)
 	}
 	if (suspect_may_install(zab))
 		take_config(zab, packet->data);
-	if (zab->is_leaving)
+	if (zab->is_leaving || zab->is_dead)
 		return;
 	/* What has come with its COMMIT is never acknowledged. */
 	zab->follow->acked = zab->known;

@@ -48,6 +48,17 @@ void zab_see_members(struct zab *zab, const struct members *members)
 	follow_up(zab);
 }
 
+void zab_refuse_unreadable(struct zab *zab, zxid_t version)
+{
+	if (zab->config.may_reconfigure && version > zab->committed_members.version)
+		zab_fatal(
+			zab,
+			"the ensemble's configuration, version %llx, has a line that this release "
+			"can't read, and this server must not vote with an older one; upgrade it, "
+			"or correct the line with reconfig on the other servers",
+			(unsigned long long)version);
+}
+
 void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn)
 {
 	struct members members;
@@ -55,10 +66,7 @@ void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn)
 	if (!zab_is_reconfig(zab, txn))
 		return;
 	if (!zab_read_reconfig(txn, &members)) {
-		zab_log(zab, LOG_LEVEL_ERROR,
-			"the configuration in transaction 0x%llx can't be read: this server keeps "
-			"its own",
-			(unsigned long long)zxid);
+		zab_refuse_unreadable(zab, zxid);
 		return;
 	}
 	if (members.version > zab->last_seen_members.version)
@@ -109,7 +117,8 @@ void zab_activate_members(struct zab *zab, const struct members *members, int64_
 	/* Of two with one version the leader's counts: one that was removed, say, has been started
 	 * as an observer. */
 	if (members->version < zab->committed_members.version ||
-	    (members->version == zab->committed_members.version && !is_other))
+	    (members->version == zab->committed_members.version && !is_other) ||
+	    members_is_stripped(members, &zab->committed_members))
 		return;
 	if (zab->state == ZAB_LEADING) {
 		members_release(&zab->lead->former_members);
@@ -147,22 +156,36 @@ void zab_activate_reconfig(struct zab *zab, const struct history_entry *entry)
 
 /* ---- one that others have ---- */
 
+static void adopt_newer(struct zab *zab, const struct members *members)
+{
+	if (zab->state != ZAB_LOOKING || members->version <= zab->committed_members.version ||
+	    members->version < zab->config.members_floor)
+		return;
+	zab_activate_members(zab, members, ZAB_NOBODY);
+	zab->looking.is_electing = false; /* it begins anew, with these voters */
+}
+
 void zab_adopt_members(struct zab *zab, int64_t sid, struct bytes bytes)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
+	const struct members *own = &zab->committed_members;
+	bool is_member = members_find(own, sid) != NULL;
 	struct notification notification;
 	struct members members;
 
-	if (!zab->config.may_reconfigure || zab->state != ZAB_LOOKING ||
-	    zab->election.heard_version <= zab->committed_members.version ||
-	    (peer && peer->is_stranger) || notification_read(bytes, &notification) < 0 ||
-	    members_parse(notification.config, &members) < 0)
+	if (!zab->config.may_reconfigure || (peer && peer->is_stranger) ||
+	    notification_read(bytes, &notification) < 0 ||
+	    bytes_equal(notification.config, bytes_of(own->text, own->text_size)))
 		return;
-	if (members.version > zab->committed_members.version &&
-	    members.version >= zab->config.members_floor) {
-		zab_activate_members(zab, &members, ZAB_NOBODY);
-		zab->looking.is_electing = false; /* it begins anew, with these voters */
+	if (members_parse(notification.config, &members) < 0) {
+		if (is_member && zab->state == ZAB_LOOKING)
+			zab_refuse_unreadable(zab, members_parse_version(notification.config));
+		return;
 	}
+	if (is_member && members_is_stripped(own, &members))
+		zab_activate_members(zab, &members, ZAB_NOBODY);
+	else if (zab->election.heard_version > own->version)
+		adopt_newer(zab, &members);
 	members_release(&members);
 }
 

@@ -18,6 +18,12 @@
  * committed with the epoch. The first configuration, version 0, is no transaction: the first
  * epoch that is established gives it the version of its beginning.
  *
+ * A server that can't read a newer configuration than its own stops, before it logs or acknowledges
+ * that configuration. Otherwise it would count quorums among servers that are no longer the voters.
+ *
+ * Of two copies of one version, the one with the lines' secure parts wins (members_is_stripped).
+ * Otherwise the next reconfig could take a TLS port away from a member.
+ *
  * Whoever leads no more by a new configuration names in its commit who has most of what is
  * proposed: all follow that server without an election, and the leader goes last.
  */
@@ -27,6 +33,8 @@ bool zab_is_reconfig(const struct zab *zab, const struct blob *txn);
 bool zab_read_reconfig(const struct blob *txn, struct members *ret_members);
 /* The last seen configuration is that one; members are copied here and below. */
 void zab_see_members(struct zab *zab, const struct members *members);
+/* The configuration of that version can't be read. The server stops if it is newer than its own. */
+void zab_refuse_unreadable(struct zab *zab, zxid_t version);
 /* A transaction was appended: if it is a reconfig, it is the last seen configuration. */
 void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn);
 /* The newest reconfig that the log has is the last seen configuration, if it is newer. */

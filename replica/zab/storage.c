@@ -35,6 +35,8 @@ void zab_append(struct zab *zab, zxid_t zxid, struct blob *txn)
 	note_mark(zab, zxid, txn);
 	/* Before the transaction is on disk: a start tells from the log whether it came to that. */
 	zab_note_reconfig(zab, zxid, txn);
+	if (zab->is_dead)
+		return;
 	zab_emit_txn(zab, ZAB_APPEND, zxid, txn,
 		     zab->storing.is_staging ? zab->storing.staged.base : zab->committed);
 }

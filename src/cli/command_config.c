@@ -15,17 +15,29 @@
 
 /* ---- config ---- */
 
-/* What clients connect to: all that stands behind the ';' of a server's line. */
-static void append_client_address(struct buf *text, const char *server)
+/* A line has its plain client address after the first ';', and its TLS address after the second. */
+static void append_client_address(struct buf *text, const char *server, bool is_secure)
 {
 	const char *client = strchr(server, ';');
+	int size;
 
-	if (!client || !client[1])
+	if (client && is_secure)
+		client = strchr(client + 1, ';');
+	size = client ? (int)strcspn(++client, ";") : 0;
+	if (size == 0)
 		return;
-	client++;
 	if (text->size > 0)
 		buf_append_text(text, ",");
-	buf_printf(text, "%s%s", strchr(client, ':') ? "" : "0.0.0.0:", client);
+	buf_printf(text, "%s%.*s", memchr(client, ':', (size_t)size) ? "" : "0.0.0.0:", size,
+		   client);
+}
+
+static void append_client_addresses(struct buf *text, const struct properties *lines,
+				    bool is_secure)
+{
+	for (size_t i = 0; i < lines->count; i++)
+		if (strncmp(lines->entries[i].key, "server.", 7) == 0)
+			append_client_address(text, lines->entries[i].value, is_secure);
 }
 
 /* "100000000 zk1:2181,zk2:2181" (ConfigUtils.getClientConfigStr) */
@@ -39,9 +51,9 @@ static void show_connect_string(struct buf *out, struct bytes config)
 	buf_init(&text, SIZE_MAX);
 	if (bytes_size(config) > 0)
 		(void)properties_parse(&properties, config.data, bytes_size(config));
-	for (size_t i = 0; i < properties.count; i++)
-		if (strncmp(properties.entries[i].key, "server.", 7) == 0)
-			append_client_address(&text, properties.entries[i].value);
+	append_client_addresses(&text, &properties, false);
+	if (text.size == 0) /* One connect string can't have both kinds. */
+		append_client_addresses(&text, &properties, true);
 	version = properties_find(&properties, "version");
 	buf_printf(out, "%s %.*s\n", version ? version->value : "", (int)text.size,
 		   text.size > 0 ? (const char *)text.data : "");

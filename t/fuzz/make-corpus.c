@@ -440,6 +440,7 @@ static const char *const configs[] = {
 	"dataDir: /d\\\n  /e\n! comment\nclientPort 2181\nclientPortAddress=\\u0061\n"
 	"maxClientCnxns=60\nautopurge.snapRetainCount=3\n4lw.commands.whitelist=stat, ruok\n"
 	"group.1=1:2:3\nweight.1=2\nserver.1=a:1:2|b:3:4\n",
+	"dataDir=/d\nssl.keyStore.location=k\nssl.clientAuth=none\nserver.1=a:1:2;;4\n",
 	"tickTime=99999999999\nclientPort=-1\nserver.x=a\nserver.1=:::\n",
 };
 
@@ -480,6 +481,7 @@ static const char *const lines[] = {
 static const char *const memberships[] = {
 	"server.1=a:1:2\nserver.2=b:1:2:participant;2181\nserver.3=[::1]:1:2:observer;h:1\n"
 	"version=10000000a",
+	"server.1=a:1:2;3;4\nserver.2=b:1:2;;[::1]:4\nserver.3=c:1:2;3;\n",
 	"server.1=a:1:2|b:3:4\nserver.2=c:1:2\nserver.3=d:1:2\nserver.4=e:1:2\nserver.5=f:1:2\n"
 	"group.1=1:2:3\ngroup.2=4:5\nweight.1=2\nweight.5=0\n",
 	"# one\n! two\n server.1 : a\\:1\\:2\\:obs\\\n  erver\nserver.\\u0032 b:1:2\n",
@@ -489,6 +491,7 @@ static const char *const memberships[] = {
 static const char *const reconfigs[] = {
 	"server.3=zk3:2888:3888:participant;2181, 4=[::1]:1:2;h:3\f2\f",
 	"server.2=zk1:2888:3888;2181\f1, 2\f",
+	"server.2=zk2:2888:3888;2181;zk2:2281,3=zk3:1:2;;3\f\f",
 	"\f\fserver.1=zk1:2888:3888;2181,server.2=b:1:2|c:3:4:observer\n",
 	"\f\fserver.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\ngroup.1=1:2:3\nweight.1=3\n",
 };

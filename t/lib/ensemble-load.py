@@ -12,8 +12,8 @@ ensemble-load.py load SECONDS SESSIONS STATE HOST:PORT...
                reads may be older than one that it has seen (of one session)
 
   Prints "begun" once each session is well on its way. SIGTERM ends it early; SIGUSR1 makes all of
-  them close their sessions, and go on by TLS with the certificate in $TEST_TLS. STATE gets what was
-  acknowledged, as JSON; the last line on stdout is
+  them close their sessions, and go on by TLS with the certificate in $TEST_TLS; with $TEST_TLS_ONLY
+  they begin so. STATE gets what was acknowledged, as JSON; the last line on stdout is
   "acknowledged N unknown N expired N longest-gap-ms N reconnects N".
 
 ensemble-load.py prove STATE HOST:PORT...
@@ -202,6 +202,8 @@ class Session(threading.Thread):
 def load(seconds, count, state, hosts):
     end = threading.Event()
     wants_tls = threading.Event()
+    if os.environ.get("TEST_TLS_ONLY"):
+        wants_tls.set()
     signal.signal(signal.SIGTERM, lambda *_: end.set())
     signal.signal(signal.SIGUSR1, lambda *_: wants_tls.set())
     sessions = [Session(number, hosts, end, wants_tls) for number in range(int(count))]

@@ -19,23 +19,29 @@ CHANCES = {
     "observers": 0.4,
     "dataLogDir": 0.4,
     "snapshots": 0.4,   # a member that was away is brought up to date by a snapshot
+    "TLS lines": 0.5,   # with TLS: the server lines have only a TLS port
 }
 FEATURES = ["plain", *CHANCES]
 
 
 def draw_features(dice):
     features = {name for name, chance in CHANCES.items() if dice.random() < chance}
+    if "TLS" not in features:
+        features.discard("TLS lines")
     return features if features & {"TLS", "SASL", "reconfig"} else features | {"plain"}
 
 
 def has_only_tls(server):
-    """reconfig adds no server without a clientPort, so with reconfig that port takes TLS, too."""
-    return "TLS" in server.features and "reconfig" not in server.features
+    """Older leaders add no server without a port in its line, so that port takes TLS, too."""
+    features = server.features
+    return "TLS lines" in features or ("TLS" in features and "reconfig" not in features)
 
 
 def server_line(server):
     role = "observer" if server.is_observer else "participant"
     line = f"server.{server.id}=127.0.0.1:{server.ports.quorum}:{server.ports.election}:{role}"
+    if "TLS lines" in server.features:
+        return f"{line};;127.0.0.1:{server.ports.client}"
     return line if has_only_tls(server) else f"{line};127.0.0.1:{server.ports.client}"
 
 
@@ -53,7 +59,7 @@ def zoo_cfg(server, members):
         f"admin.serverPort={server.ports.admin}",
         "admin.rateLimiterIntervalInMS=0",
         f"DigestAuthenticationProvider.superDigest={SUPER_DIGEST}",
-        *client_port_lines(server),
+        *client_port_lines(server, members),
     ]
     if "SASL" in server.features:
         lines += ["authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
@@ -67,9 +73,10 @@ def zoo_cfg(server, members):
     return "".join(line + "\n" for line in lines)
 
 
-def client_port_lines(server):
+def client_port_lines(server, members):
     key = "secureClientPort" if has_only_tls(server) else "clientPort"
-    lines = [f"{key}={server.ports.client}", f"{key}Address=127.0.0.1"]
+    is_in_line = members and "TLS lines" in server.features
+    lines = [] if is_in_line else [f"{key}={server.ports.client}", f"{key}Address=127.0.0.1"]
     if "TLS" in server.features:
         lines += [f"client.portUnification={str(not has_only_tls(server)).lower()}",
                   *store_lines("ssl"),

@@ -8,6 +8,11 @@ def is_plain(life):
     return "plain" in life.features
 
 
+def suits_releases(life):
+    """No release can read a server line with a TLS port."""
+    return "TLS lines" not in life.features
+
+
 def suits_apache(life):
     """Apache's servers do not authenticate to observers. Many JVMs would take too long."""
     return not {"SASL", "observers"} <= life.features and len(life.ensemble.members) <= 4
@@ -37,13 +42,13 @@ def upgrade_from_the_first_release(life, dice):
     change_program(life, dice, ZKFSD)
 
 
-@step(3, needs=SECOND_RELEASE, among=BEGINNINGS)
+@step(3, when=suits_releases, needs=SECOND_RELEASE, among=BEGINNINGS)
 def upgrade_from_the_second_release(life, dice):
     begin(life, dice, dice.choice([1, 3, 3]), SECOND_RELEASE)
     change_program(life, dice, ZKFSD)
 
 
-@step(4, needs=LATEST_RELEASE, among=BEGINNINGS)
+@step(4, when=suits_releases, needs=LATEST_RELEASE, among=BEGINNINGS)
 def upgrade_from_the_latest_release(life, dice):
     begin(life, dice, dice.choice([1, 3, 3]), LATEST_RELEASE)
     change_program(life, dice, ZKFSD)
@@ -80,12 +85,12 @@ def downgrade_to_the_first_release(life, dice):
     downgrade_and_upgrade(life, dice, FIRST_RELEASE)
 
 
-@step(1, needs=SECOND_RELEASE)
+@step(1, when=suits_releases, needs=SECOND_RELEASE)
 def downgrade_to_the_second_release(life, dice):
     downgrade_and_upgrade(life, dice, SECOND_RELEASE)
 
 
-@step(1, needs=LATEST_RELEASE)
+@step(1, when=suits_releases, needs=LATEST_RELEASE)
 def downgrade_to_the_latest_release(life, dice):
     downgrade_and_upgrade(life, dice, LATEST_RELEASE)
 

@@ -28,6 +28,7 @@ t_unit_zab_test_zab_learner_SOURCES = %D%/test-zab-learner.c $(zab_order)
 
 zab_peers = %D%/zab-peers.c %D%/zab-peers.h $(zab_order)
 t_unit_zab_test_zab_deposed_SOURCES = %D%/test-zab-deposed.c $(zab_peers)
+t_unit_zab_test_zab_lines_SOURCES = %D%/test-zab-lines.c $(zab_peers)
 t_unit_zab_test_zab_digests_SOURCES = %D%/test-zab-digests.c $(zab_peers)
 t_unit_zab_test_zab_duplicate_SOURCES = %D%/test-zab-duplicate.c $(zab_peers)
 t_unit_zab_test_zab_handover_steps_SOURCES = %D%/test-zab-handover-steps.c $(zab_peers)
@@ -51,6 +52,7 @@ cluster_tests += \
 	%D%/test-zab-handover \
 	%D%/test-zab-slow-disk \
 	%D%/test-zab-identity \
+	%D%/test-zab-lines \
 	%D%/test-zab-masters \
 	%D%/test-zab-severed \
 	%D%/test-zab-view

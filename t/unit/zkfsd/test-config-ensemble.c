@@ -57,7 +57,7 @@ static void expect_server_error(const char *value, const char *sentence)
 static void bad_server_lines_say_why(void **state)
 {
 	const char *grammar = "needs host:quorumPort:electionPort[:participant|observer]"
-			      "[;[clientHost:]clientPort]";
+			      "[;[clientHost:]clientPort][;[clientHost:]secureClientPort]";
 
 	expect_error(MINIMAL "server.n=a:1:2\n",
 		     "zoo.cfg:3: server.n: 'n' is not a server ID, as in server.1");
@@ -72,7 +72,9 @@ static void bad_server_lines_say_why(void **state)
 	expect_server_error("a:1:1", "quorum port and election port are the same");
 	expect_server_error("a:1:2:learner", "the role is 'learner', not participant or observer");
 	expect_server_error("a:1:2;x", "'x' is not a valid client port");
-	expect_server_error("a:1:2;3;4", "more than one ';'");
+	expect_server_error("a:1:2;3;x", "'x' is not a valid TLS port");
+	expect_server_error("a:1:2;;h:4:5", grammar);
+	expect_server_error("a:1:2;3;4;5", "more than two ';'");
 	expect_server_error("a:1:2|b:3:4", "several addresses need multiAddress.enabled=true");
 	expect_server_error("a:1:2|b:3:4:observer", "its addresses have different roles");
 	expect_error(MINIMAL "server.1=a:1:2\nserver.01=b:1:2\n",
@@ -123,6 +125,44 @@ static void the_members_are_written_as_servers_exchange_them(void **state)
 		       "group.1=1:2\ngroup.2=3\n"
 		       "weight.1=1\nweight.2=0\nweight.3=1\n"
 		       "version=0");
+}
+
+#define NO_PORTS "dataDir=/d\ninitLimit=10\nsyncLimit=5\n"
+#define STORES   "ssl.keyStore.location=k\nssl.trustStore.location=t\n"
+
+static void a_line_can_have_a_tls_port(void **state)
+{
+	struct config config;
+
+	expect_members(ENSEMBLE "server.3=c:1:2;3;4\nserver.4=d:1:2;;[::1]:4\nserver.5=e:1:2;3;\n",
+		       "server.1=a:2888:3888:participant\n"
+		       "server.2=b:2888:3888:participant\n"
+		       "server.3=c:1:2:participant;0.0.0.0:3;0.0.0.0:4\n"
+		       "server.4=d:1:2:participant;;[::1]:4\n"
+		       "server.5=e:1:2:participant;0.0.0.0:3\n"
+		       "version=0");
+	assert_int_equal(
+		parse_ensemble(&config, NO_PORTS STORES "server.1=a:1:2;;a:4\nserver.2=b:1:2\n", 1),
+		0);
+	assert_int_equal(config.client_port, -1);
+	assert_int_equal(config.secure_client_port, 4);
+	assert_string_equal(config.secure_client_port_address, "a");
+	config_release(&config);
+	expect_refusal(NO_PORTS STORES "secureClientPort=5\nserver.1=a:1:2;;4\nserver.2=b:1:2\n", 1,
+		       "zoo.cfg: secureClientPort: contradicts the TLS port in this server's own "
+		       "server line");
+	expect_refusal(NO_PORTS "server.1=a:1:2;;4\nserver.2=b:1:2\n", 1,
+		       "zoo.cfg: the TLS port of this server's line: needs ssl.keyStore.location");
+}
+
+/* The leader checks the ACLs of all servers' clients. */
+static void the_tls_port_of_another_server_enables_x509(void **state)
+{
+	struct config config;
+
+	assert_int_equal(parse_ensemble(&config, ENSEMBLE "server.3=c:1:2;;4\n", 1), 0);
+	assert_true(config.auth.providers & AUTH_X509);
+	config_release(&config);
 }
 
 static void groups_hold_every_participant_once(void **state)
@@ -258,6 +298,8 @@ int main(void)
 		cmocka_unit_test(bad_server_lines_say_why),
 		cmocka_unit_test(weights_need_groups),
 		cmocka_unit_test(the_members_are_written_as_servers_exchange_them),
+		cmocka_unit_test(a_line_can_have_a_tls_port),
+		cmocka_unit_test(the_tls_port_of_another_server_enables_x509),
 		cmocka_unit_test(groups_hold_every_participant_once),
 		cmocka_unit_test(an_ensemble_obeys_leader_serves_and_autocreate),
 		cmocka_unit_test(an_ensemble_may_be_reconfigured),

@@ -1,0 +1,49 @@
+#include "replica/zab/secure_lines.h"
+
+#include <string.h>
+
+#include "replica/zab/contacts.h"
+#include "replica/zab/zab_impl.h"
+#include "src/base/text.h"
+
+/* A build has the number of the release before it, so this server's own build may match too. */
+static bool is_old(const struct zab *zab, const char *version)
+{
+	static const char *const old[] = {"older zkfs", "zkfs 0.", "zkfs 1.0.", "zkfs 1.1.",
+					  "zkfs 1.2."};
+
+	if (zab->config.version && strcmp(version, zab->config.version) == 0)
+		return false;
+	for (size_t i = 0; i < sizeof(old) / sizeof(old[0]); i++)
+		if (text_begins_with(version, old[i]))
+			return true;
+	return false;
+}
+
+/* Once the lines have a secure part, only additions are refused, so old members can be removed. */
+static bool is_affected(const struct zab *zab, const struct members *members,
+			const struct contact *contact)
+{
+	bool is_member = members_find(&zab->committed_members, contact->sid) != NULL;
+	bool will_be_member = members_find(members, contact->sid) != NULL;
+
+	if (members_have_secure_port(&zab->committed_members))
+		return will_be_member && !is_member;
+	return will_be_member || is_member || contacts_is_joiner(zab, contact);
+}
+
+const char *secure_lines_find_old_server(const struct zab *zab, const struct members *members,
+					 int64_t *ret_sid)
+{
+	if (!members_have_secure_port(members))
+		return NULL;
+	for (size_t i = 0; i < zab->contacts.count; i++) {
+		const struct contact *contact = &zab->contacts.items[i];
+
+		if (is_old(zab, contact->version) && is_affected(zab, members, contact)) {
+			*ret_sid = contact->sid;
+			return contact->version;
+		}
+	}
+	return NULL;
+}
