@@ -86,7 +86,20 @@ test_expect_success 'the admin port is named if Apache 3.10 would not open it' -
 	sed -i /^admin.enableServer/d zoo.cfg && check 0 &&
 	test_grep "admin.enableServer: .* 3.10, so zkfsd also opens port 8080" checked &&
 	echo admin.enableServer=true >>zoo.cfg && check 0 && ! grep 8080 checked &&
-	configure && sed -i /^admin.enableServer/d zoo.cfg && check 0 && ! grep 8080 checked
+	configure && sed -i /^admin.enableServer/d zoo.cfg && check 0 && ! grep 8080 checked &&
+	printf '%s\n' "server.2=127.0.0.1:3:4;;5" "server.1=127.0.0.1:1:2" initLimit=5 syncLimit=5 \
+		"dataDir=$PWD/member" >>zoo.cfg &&
+	mkdir member && echo 1 >member/myid && check 0 &&
+	test_grep "also opens port 8080" checked
+EOT
+
+test_expect_success 'a multiRead limit that is no number fails only the strict check' - <<\EOT
+	for line in multiRead.maxOps=many multiRead.maxResponseBytes=64m
+	do
+		configure "$line" && check 0 &&
+		test_grep "is not a number, and is ignored" checked &&
+		test_status 2 "$zkfsd" --check --strict zoo.cfg || return 1
+	done
 EOT
 
 test_expect_success 'a running server passes, and goes on' - <<\EOT

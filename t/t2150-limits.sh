@@ -81,6 +81,8 @@ transaction_size|follower||WARN.* $peer: .*jute.maxbuffer.* $session opcode=14 .
 removal_memory|leader|memoryLimitMb=32|WARN.* $host: .* only [0-9]* znodes .*disabledKeeperFeatures=remove_recursive.* $session .* path="/queue"
 acl_checks|standalone||WARN.* $peer: .* 134217728 bytes .* $session .* path="/acl"
 acl_checks|leader||WARN.* $host: .* 134217728 bytes .* $session .* path="/acl"
+multi_read_parts|standalone|multiRead.maxOps=3|WARN.* $peer: .* 3 parts .multiRead.maxOps.* $session opcode=22
+multi_read_size|standalone|multiRead.maxResponseBytes=20|WARN.* $peer: .* 20 bytes .multiRead.maxResponseBytes.* $session opcode=22
 quota|leader|enforceQuota=true|WARN.* $host: .*enforceQuota.* $session .* path="/q/more"
 memory|leader|memoryLimitMb=32|WARN.* $host: .* 16 MiB .*memoryLimitMb.* $session .* path="/n"
 session_memory|standalone|memoryLimitMb=4|WARN.* $peer: refused: .*memoryLimitMb

@@ -62,9 +62,10 @@ struct config_key {
 	enum config_kind kind;
 	enum config_reading reading;
 	bool is_system;
-	bool is_secret; /* TEXT: its value is shown to nobody */
-	bool is_bent;   /* NUMBER: a value out of bounds is taken for the bound, with a warning */
-	size_t offset;  /* of the field in struct config */
+	bool is_secret;  /* TEXT: its value is shown to nobody */
+	bool is_bent;    /* NUMBER: a value out of bounds is taken for the bound, with a warning */
+	bool is_lenient; /* NUMBER, LONG: other text only gets a warning, as in earlier releases */
+	size_t offset;   /* of the field in struct config */
 	int min;
 	int max;
 	/*

@@ -126,13 +126,23 @@ static void *field(struct config *config, const struct config_key *key)
 	return (char *)config + key->offset;
 }
 
+static int refuse_number(struct config *config, const struct config_key *key,
+			 const struct place *place, const char *value)
+{
+	if (!key->is_lenient)
+		return config_fail(config, place, "'%s' is not a number", value);
+	config_note_ignored(config, key->name);
+	config_warn(config, place, "'%s' is not a number, and is ignored", value);
+	return 0;
+}
+
 static int set_number(struct config *config, const struct config_key *key,
 		      const struct place *place, const char *value)
 {
 	int number, bound;
 
 	if (!parse_number(value, key->is_system, &number))
-		return config_fail(config, place, "'%s' is not a number", value);
+		return refuse_number(config, key, place, value);
 	bound = number < key->min ? key->min : number > key->max ? key->max : number;
 	if (bound != number && key->is_bent)
 		config_warn(config, place, "%d counts as %d", number, bound);
@@ -150,7 +160,7 @@ static int set_long(struct config *config, const struct config_key *key, const s
 	int64_t number;
 
 	if (!parse_long(value, key->is_system, &number))
-		return config_fail(config, place, "'%s' is not a number", value);
+		return refuse_number(config, key, place, value);
 	*(int64_t *)field(config, key) = number;
 	return 0;
 }

@@ -66,6 +66,11 @@ static const struct {
 	[LIMIT_ACL_CHECKS] = {"acl_checks", "request refused: its permission checks examine more "
 					    "than # bytes of ACLs and credentials, or it lists "
 					    "too many znodes"},
+	[LIMIT_MULTI_READ_PARTS] =
+		{"multi_read_parts",
+		 "request refused: its multiRead has more than # parts (multiRead.maxOps)"},
+	[LIMIT_MULTI_READ_SIZE] = {"multi_read_size", "request refused: its multiRead finds more "
+						      "than # bytes (multiRead.maxResponseBytes)"},
 	[LIMIT_QUOTA] =
 		{"quota",
 		 "request refused: it would exceed a hard quota (zkcli setquota, enforceQuota)"},

@@ -98,6 +98,7 @@ static enum zk_code read_exists(struct read *read, const struct request_query *q
 void read_write_value(struct read *read, const struct znode *znode)
 {
 	usage_note_read(read->server, read->path, bytes_size(znode_data(znode)));
+	read->found_size += read->hides_value ? 0 : bytes_size(znode_data(znode));
 	if (read->hides_value) {
 		jute_write_buffer(read->out, bytes_of("", 0));
 	} else if (znode->data == ZNODE_DATA_BLOB &&

@@ -14,6 +14,7 @@ struct read {
 	struct bytes path;   /* of the znode that was found readable */
 	bool hides_value;    /* of the znode that was checked last (src/zk/erase.h) */
 	size_t checked_size; /* Beyond AUTH_CHECKED_SIZE_MAX, the result is BADARGUMENTS. */
+	size_t found_size;   /* of the values and the lists of children that have been written */
 	struct read_listings *listings; /* Only a multiRead has them. */
 };
 

@@ -62,10 +62,12 @@ static struct blob *share_names(struct read *read, const struct znode *znode)
 }
 
 /* Apache counts the names of a listing without their lengths. */
-static void note_listing(const struct read *read, size_t count, size_t size)
+static void note_listing(struct read *read, size_t count, size_t size)
 {
-	if (!read->out->error)
-		usage_note_read(read->server, read->path, size - sizeof(int32_t) * (1 + count));
+	if (read->out->error)
+		return;
+	usage_note_read(read->server, read->path, size - sizeof(int32_t) * (1 + count));
+	read->found_size += size - sizeof(int32_t);
 }
 
 static void write_all_names(struct read *read, const struct znode *znode)

@@ -5,6 +5,7 @@
  * (src/zk/keeper.h).
  */
 #include "replica/server/keeper.h"
+#include "replica/server/limiting.h"
 #include "replica/server/read.h"
 #include "replica/server/reply.h"
 
@@ -62,6 +63,35 @@ static bool any_throws(struct bytes body)
 	return false;
 }
 
+static bool has_too_many_parts(const struct read *read)
+{
+	int32_t count_max = read->server->config.multi_read_parts_max;
+	struct request_multi multi;
+	struct request part;
+	int64_t count = 0;
+
+	if (count_max <= 0)
+		return false;
+	request_multi_init(&multi, read->body);
+	while (count <= count_max && request_multi_next(&multi, &part))
+		count++;
+	return count > count_max;
+}
+
+static bool has_found_too_much(const struct read *read)
+{
+	int64_t size_max = read->server->config.multi_read_size_max;
+
+	return size_max > 0 && read->found_size > (uint64_t)size_max;
+}
+
+static void refuse(struct read *read, int64_t xid, enum limit limit, int64_t max)
+{
+	limiting_report(read->server, read->connection, read->connection->executing, limit,
+			(uint64_t)max);
+	reply_code(read->server, read->connection, xid, ZK_BADARGUMENTS);
+}
+
 static void write_parts(struct read *read)
 {
 	const struct zk_multi_header end = {.type = -1, .done = true, .err = -1};
@@ -73,7 +103,7 @@ static void write_parts(struct read *read)
 	read->listings = &listings;
 	request_multi_init(&multi, read->body);
 	while (request_multi_next(&multi, &part) && !throws(&part) && !read->out->error &&
-	       !read->connection->is_full)
+	       !read->connection->is_full && !has_found_too_much(read))
 		write_part(read, &part);
 	zk_multi_header_write(read->out, &end);
 	read->listings = NULL;
@@ -92,6 +122,8 @@ static bool decodes(const struct read *read)
 /* Only this reply can have an error and a record: what was read before Java's exception. */
 void read_multi(struct read *read, int64_t xid)
 {
+	const struct server_config *config = &read->server->config;
+
 	if (has_keeper_form(read) && keeper_has_too_many_parts(read->body)) {
 		read->checked_size = AUTH_CHECKED_SIZE_MAX + 1;
 		reply_code(read->server, read->connection, xid, ZK_BADARGUMENTS);
@@ -101,11 +133,19 @@ void read_multi(struct read *read, int64_t xid)
 		reply_code(read->server, read->connection, xid, ZK_MARSHALLINGERROR);
 		return;
 	}
+	if (has_too_many_parts(read)) {
+		refuse(read, xid, LIMIT_MULTI_READ_PARTS, config->multi_read_parts_max);
+		return;
+	}
 	read->out = reply_begin(read->server, read->connection, xid,
 				any_throws(read->body) ? ZK_MARSHALLINGERROR : ZK_OK);
 	write_parts(read);
-	if (read->connection->is_full)
+	if (read->connection->is_full) {
 		reply_cancel(read->server, read->connection);
-	else
+	} else if (has_found_too_much(read) && !read->out->error) {
+		reply_cancel(read->server, read->connection);
+		refuse(read, xid, LIMIT_MULTI_READ_SIZE, config->multi_read_size_max);
+	} else {
 		reply_end(read->server, read->connection);
+	}
 }

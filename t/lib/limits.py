@@ -205,6 +205,22 @@ def hit_acl_checks():
     assert metric("acl_checks_limit_refusals") == (2 if logger == "1" else 1)
 
 
+def hit_multi_read_parts():
+    client = session()
+    client.do(multi([read(GET_DATA, b"/")] * 3, MULTI_READ))
+    assert client.call(multi([read(GET_DATA, b"/")] * 4, MULTI_READ)) == BAD_ARGUMENTS
+
+
+def hit_multi_read_size():
+    """As in Apache's server, a child counts with the four bytes of its length."""
+    client = session()
+    parts = [read(GET_DATA, b"/m"), read(GET_CHILDREN, b"/m")]
+    client.do(create(b"/m", b"x" * 11), create(b"/m/child"), multi(parts, MULTI_READ),
+              set_data(b"/m", b"x" * 12))
+    assert client.call(multi(parts, MULTI_READ)) == BAD_ARGUMENTS
+    client.do(read(GET_DATA, b"/m"))
+
+
 def hit_quota():
     quota = b"/zookeeper/quota/q"
     session().do(create(b"/q"), create(quota),
