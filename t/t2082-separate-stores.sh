@@ -175,11 +175,14 @@ test_expect_success FUSE "a node's mount needs a certificate that the server's t
 	echo 1 >mnt/file
 '
 
-test_expect_success FUSE 'a node refuses separate stores that its mount would hide' '
-	for store in server.trustStore quorum.client.keyStore
+test_expect_success FUSE 'a node starts without the separate stores that its mount hides' '
+	cp tls/alice.pem not/store.pem &&
+	for store in server.trustStore client.keyStore
 	do
 		configure ssl.$store.location=not/store.pem &&
-		refused any "store.pem" "$builddir/zkfs" server/zoo.cfg not || return 1
+		mount_for_now not "" server/zoo.cfg &&
+		status_has server "could not apply ssl.$store" &&
+		unmount not || return 1
 	done
 '
 

@@ -31,12 +31,28 @@ static void declare_store(struct needs *needs, const char *what, const struct co
 	needs_add(needs, "the password file", store->password_file);
 }
 
+int config_check_visible(const struct config_store *store, struct error *ret_error)
+{
+	struct needs needs = {.mount_point = getenv(NEEDS_MOUNT_VARIABLE)};
+
+	declare_store(&needs, "the store", store);
+	return needs.is_hidden ? error_set(ret_error, -EDEADLK, "%s", needs.why.text) : 0;
+}
+
+static void declare_optional_store(struct needs *needs, const struct config_store *store)
+{
+	struct error why;
+
+	if (config_check_visible(store, &why) == 0)
+		declare_store(needs, "the store", store);
+}
+
 static void declare_tls(struct needs *needs, const struct config_tls *tls)
 {
 	declare_store(needs, "the key store", &tls->key_store);
 	declare_store(needs, "the trust store", &tls->trust_store);
-	declare_store(needs, "the key store", &tls->client_key_store);
-	declare_store(needs, "the trust store", &tls->server_trust_store);
+	declare_optional_store(needs, &tls->client_key_store);
+	declare_optional_store(needs, &tls->server_trust_store);
 }
 
 void config_declare_needs(const struct config *config, struct needs *needs)
@@ -49,7 +65,8 @@ void config_declare_needs(const struct config *config, struct needs *needs)
 	needs_add(needs, "the configuration", members);
 	declare_tls(needs, &config->client_tls);
 	declare_tls(needs, &config->quorum_tls);
-	declare_tls(needs, &config->http.metrics_tls);
+	declare_optional_store(needs, &config->http.metrics_tls.key_store);
+	declare_optional_store(needs, &config->http.metrics_tls.trust_store);
 	needs_add(needs, "the JAAS file", config_jaas_path(config));
 	needs_add_list(needs, "the Kerberos configuration", config->kerberos_file);
 	kerberos_files_declare_section(needs, config->client_login);

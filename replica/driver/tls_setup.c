@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "replica/config/config_needs.h"
 #include "replica/driver/tls_upkeep.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -85,7 +86,8 @@ static int open_incoming(struct tls_setup *setup, const struct config_tls *tls, 
 	if (!tls->server_trust_store.file)
 		return tls_upkeep_open(&options, loop, ret_context, ret_error);
 	options.trust_store = tls_setup_file(&tls->server_trust_store);
-	if (tls_upkeep_open(&options, loop, ret_context, &why) == 0)
+	if (config_check_visible(&tls->server_trust_store, &why) == 0 &&
+	    tls_upkeep_open(&options, loop, ret_context, &why) == 0)
 		return 0;
 	options.trust_store = (struct tls_file){0};
 	options.trusts_nobody = true;
@@ -104,7 +106,8 @@ static void try_client_key(struct tls_setup *setup, const struct config_store *s
 	struct tls_context *context;
 	struct error why;
 
-	if (tls_context_new(&options, &context, &why) == 0)
+	if (config_check_visible(store, &why) == 0 &&
+	    tls_context_new(&options, &context, &why) == 0)
 		tls_context_free(context);
 	else
 		tls_setup_note_unapplied(setup, "ssl.client.keyStore.location", why.text,
@@ -133,7 +136,8 @@ static int open_outgoing(struct tls_setup *setup, const struct config_tls *tls, 
 	options.is_server = false;
 	if (tls->client_key_store.file) {
 		options.key_store = tls_setup_file(&tls->client_key_store);
-		if (tls_upkeep_open(&options, loop, &setup->outgoing, &why) == 0)
+		if (config_check_visible(&tls->client_key_store, &why) == 0 &&
+		    tls_upkeep_open(&options, loop, &setup->outgoing, &why) == 0)
 			return 0;
 		options.key_store = tls_setup_file(&tls->key_store);
 	}
@@ -253,7 +257,9 @@ int tls_setup_open_metrics(struct tls_setup *setup, const struct config *config,
 		return error_set(ret_error, -EINVAL,
 				 "it needs metricsProvider.ssl.trustStore.location, or "
 				 "metricsProvider.ssl.need.client.auth=false");
-	if (tls_upkeep_open(&options, loop, &setup->metrics, ret_error) < 0)
+	if (config_check_visible(&http->metrics_tls.key_store, ret_error) < 0 ||
+	    config_check_visible(&http->metrics_tls.trust_store, ret_error) < 0 ||
+	    tls_upkeep_open(&options, loop, &setup->metrics, ret_error) < 0)
 		return -EINVAL;
 	*ret_context = tls_context_ref(setup->metrics);
 	return 0;
