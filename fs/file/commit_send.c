@@ -292,6 +292,12 @@ static void get_newest(struct handle *handle)
 	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
 }
 
+/* Older servers give a znode the version -1, which means "any version" in a request. */
+static bool can_send_base_version(const struct handle *handle)
+{
+	return !base_has_moved(handle) && handle->content.base->version != -1;
+}
+
 void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
@@ -306,7 +312,8 @@ void commit_proceed(struct handle *handle)
 		begin_create(handle);
 	else if (is_known && handle->content.rule == COMMIT_WHOLE)
 		send_set(handle, NULL, -1);
-	else if (is_known && handle->content.rule == COMMIT_COMPARE && !base_has_moved(handle))
+	else if (is_known && handle->content.rule == COMMIT_COMPARE &&
+		 can_send_base_version(handle))
 		send_set(handle, NULL, handle->content.base->version);
 	else
 		get_newest(handle);
@@ -314,12 +321,21 @@ void commit_proceed(struct handle *handle)
 
 /* ---- outcomes ---- */
 
+/*
+ * The version that a set has made. After -2, older servers make -1 and newer ones 0. Either guess
+ * could overwrite another client's value, so the result stays -2, and the next comparison fails.
+ */
+static int32_t version_after(int32_t version)
+{
+	return version == -2 ? version : (int32_t)((uint32_t)version + 1);
+}
+
 /* The Stat of what was written; false if the reply has none, or that of a newer version. */
 static bool stat_of_reply(const struct handle *handle, const struct zk_reply *reply,
 			  struct zk_stat *ret_stat)
 {
 	/* An ephemeral may be resolved by its owner after another client has set it. */
-	int32_t version = is_create(handle) ? 0 : handle->commit.version + 1;
+	int32_t version = is_create(handle) ? 0 : version_after(handle->commit.version);
 	struct zk_create2_response created;
 	bool has_stat = is_create(handle) ? reply_created(reply, &created)
 					  : reply_stat(reply, &created.stat);
@@ -337,7 +353,7 @@ static struct value *value_to_compare(const struct handle *handle, const struct 
 		.czxid = handle->file->node->czxid,
 		.mzxid = reply->zxid,
 		.mtime = handle->written_ms,
-		.version = handle->commit.version + 1,
+		.version = version_after(handle->commit.version),
 	};
 
 	if (handle->content.rule != COMMIT_COMPARE || is_create(handle))

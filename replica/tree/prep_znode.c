@@ -71,12 +71,15 @@ enum zk_code prep_find_permitted(struct prep *prep, const struct prep_request *r
 	return ZK_NOAUTH;
 }
 
-/* Check the expected version and compute the next, as checkAndIncVersion does. */
+/*
+ * Check the expected version and compute the next, as checkAndIncVersion does. It skips -1, which
+ * means "any version" in a request (ZOOKEEPER-4743).
+ */
 static enum zk_code next_version(int32_t current, int32_t expected, int32_t *ret_next)
 {
 	if (expected != -1 && expected != current)
 		return ZK_BADVERSION;
-	*ret_next = (int32_t)((uint32_t)current + 1);
+	*ret_next = current == -2 ? 0 : (int32_t)((uint32_t)current + 1);
 	return ZK_OK;
 }
 

@@ -63,6 +63,51 @@ static void a_resolved_outcome_is_success(void **state)
 	assert_int_equal(world.count, 2);
 }
 
+/* After a read, the handle's commit compares versions. */
+static void reads(struct handle *handle)
+{
+	struct buf scratch;
+
+	buf_init(&scratch, 64);
+	(void)content_read(&handle->content, 0, 10, &scratch);
+	buf_release(&scratch);
+}
+
+static void expect_version_after_lost_reply(int32_t version, int32_t expected)
+{
+	struct handle *handle = opened(O_RDWR, "1", version);
+	int error = WAITING;
+
+	reads(handle);
+	writes(handle, "2");
+	handle_commit(handle, remember, &error);
+	answer(&(struct zk_reply){.outcome = ZK_OUTCOME_RESOLVED});
+	assert_int_equal(error, 0);
+	assert_int_equal(handle->content.base->version, expected);
+	handle_release(handle);
+}
+
+static void a_version_that_wraps_is_never_taken_for_any(void **state)
+{
+	expect_version_after_lost_reply(INT32_MAX, INT32_MIN);
+	expect_version_after_lost_reply(-2, -2);
+}
+
+static void a_change_after_version_minus_one_is_not_overwritten(void **state)
+{
+	struct handle *handle = opened(O_RDWR, "1", -1);
+	int error = WAITING;
+
+	reads(handle);
+	writes(handle, "2");
+	znode_is("other", 0);
+	world.znode_stat.mzxid++;
+	handle_commit(handle, remember, &error);
+	assert_int_equal(error, ESTALE);
+	assert_int_equal(world.count, 0);
+	handle_release(handle);
+}
+
 static void what_the_client_refuses_is_dropped(void **state)
 {
 	struct handle *handle = opened(O_WRONLY | O_TRUNC, "", 0);
@@ -180,6 +225,8 @@ int main(void)
 		story(a_late_commit_ends_the_waits_and_is_sent_once),
 		story(an_unknown_outcome_is_eio_and_never_sent_again),
 		story(a_resolved_outcome_is_success),
+		story(a_version_that_wraps_is_never_taken_for_any),
+		story(a_change_after_version_minus_one_is_not_overwritten),
 		story(what_the_client_refuses_is_dropped),
 		story(what_the_client_has_no_room_for_is_tried_again),
 		story(a_failure_takes_what_was_written_meanwhile_along),

@@ -241,10 +241,57 @@ static void test_pending_state_is_as_if_applied(void **state)
 		run(seed);
 }
 
+/* Return the Stat in the reply to the only request. */
+static struct zk_stat take_stat(struct fake_driver *driver)
+{
+	struct jute_reader reader;
+	struct fake_reply reply;
+	struct zk_stat stat;
+
+	assert_true(fake_take_reply(driver, 1, &reply));
+	assert_int_equal(reply.header.err, ZK_OK);
+	jute_reader_init(&reader, reply.body.data, bytes_size(reply.body), INT32_MAX);
+	zk_stat_read(&reader, &stat);
+	return stat;
+}
+
+static void expect_next_version(int32_t version, int32_t next)
+{
+	const struct tree_create create = {.path = bytes_of_text("/a"), .acls = zk_acls_open()};
+	const struct zk_set_acl_request set_acl = {create.path, create.acls, version};
+	struct tree *tree = tree_new(false);
+	struct buf record = fake_record();
+	struct server_config config;
+	struct fake_driver driver;
+
+	assert_int_equal(tree_create(tree, &create), ZK_OK);
+	assert_int_equal(tree_set_data(tree, create.path, create.path, version, 0, 0), ZK_OK);
+	assert_int_equal(tree_set_acls(tree, create.path, &create.acls, version), ZK_OK);
+	server_config_init(&config);
+	fake_driver_init_as(&driver, &config, SERVER_STANDALONE, 0, tree, NULL, NULL);
+	fake_connect(&driver, 1);
+	fake_set_data(&driver, 1, "/a", "x", version);
+	assert_int_equal(take_stat(&driver).version, next);
+	zk_set_acl_request_write(&record, &set_acl);
+	fake_request(&driver, 1, ZK_OP_SET_ACL, &record);
+	assert_int_equal(take_stat(&driver).aversion, next);
+	buf_release(&record);
+	fake_driver_release(&driver);
+}
+
+static void test_versions_wrap_and_skip_minus_one(void **state)
+{
+	expect_next_version(INT32_MAX, INT32_MIN);
+	expect_next_version(-3, -2);
+	expect_next_version(-2, 0);
+	expect_next_version(-1, 0); /* an older leader has left it */
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_pending_state_is_as_if_applied),
+		cmocka_unit_test(test_versions_wrap_and_skip_minus_one),
 	};
 
 	return cmocka_run_group_tests_name("prep", tests, NULL, NULL);
