@@ -57,10 +57,10 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer admin view checkup'
+driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer body admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
-server_parts='action queue connection limiting reply local lease ping touch keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
+server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
 
 # The consensus core's modules from the bottom up (replica/zab/zab_impl.h); none calls a later one.
 zab_parts='election_trace election_votes election_send formation candidacy election election_check

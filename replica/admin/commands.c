@@ -44,6 +44,11 @@ static const struct command commands[] = {
 	 .run = command_set_trace_mask,
 	 .changes_state = true,
 	 .is_always = true},
+	{.names = {"shed_connections", "shed"},
+	 .run = command_shed_connections,
+	 .access = COMMAND_LOGIN,
+	 .changes_state = true,
+	 .takes_json = true},
 	{.names = {"snapshot", "snap"},
 	 .run = NULL,
 	 .access = COMMAND_SUPER,
@@ -80,13 +85,10 @@ const struct command *command_find(const char *name)
 
 /* ---- who may ---- */
 
-static int check_super(const struct admin_visitor *visitor, struct error *ret_error)
+static int check_login(const struct admin_visitor *visitor, struct error *ret_error)
 {
-	if (visitor->is_super)
-		return 200;
 	if (visitor->is_known)
-		return error_set(ret_error, 403,
-				 "Not authorized: this command needs the super user");
+		return 200;
 	return error_set(ret_error, 401,
 			 visitor->has_tried ? "Not authenticated"
 					    : "Auth info is missing for the command");
@@ -95,8 +97,11 @@ static int check_super(const struct admin_visitor *visitor, struct error *ret_er
 static int check_access(const struct command *command, const struct admin_visitor *visitor,
 			struct error *ret_error)
 {
-	if (command->access == COMMAND_SUPER)
-		return check_super(visitor, ret_error);
+	if (command->access == COMMAND_SUPER && visitor->is_known && !visitor->is_super)
+		return error_set(ret_error, 403,
+				 "Not authorized: this command needs the super user");
+	if (command->access == COMMAND_SUPER || command->access == COMMAND_LOGIN)
+		return check_login(visitor, ret_error);
 	if (visitor->has_tried && !visitor->is_known)
 		return error_set(ret_error, 401, "Not authenticated");
 	if (command->access != COMMAND_PUBLIC && !visitor->is_local && !visitor->is_super)
@@ -112,6 +117,11 @@ static int check_access(const struct command *command, const struct admin_visito
 	return 200;
 }
 
+static bool needs_post(const struct command *command)
+{
+	return command->is_upload || command->takes_json;
+}
+
 int command_check(const struct command *command, const struct admin_request *request,
 		  struct error *ret_error)
 {
@@ -125,10 +135,11 @@ int command_check(const struct command *command, const struct admin_request *req
 	status = check_access(command, &request->visitor, ret_error);
 	if (status != 200)
 		return status;
-	if (request->method != (command->is_upload ? ADMIN_POST : ADMIN_GET))
-		return error_set(ret_error, 405,
-				 command->is_upload ? "This command needs POST, with a snapshot"
-						    : "This command needs GET");
+	if (request->method != (needs_post(command) ? ADMIN_POST : ADMIN_GET))
+		return error_set(ret_error, 405, "This command needs %s",
+				 command->is_upload    ? "POST, with a snapshot"
+				 : command->takes_json ? "POST, with JSON"
+						       : "GET");
 	return 200;
 }
 
@@ -167,12 +178,16 @@ static void run(const struct command *command, const struct admin_view *view,
 		const struct admin_request *request, struct admin_answer *answer)
 {
 	struct json json;
-	struct command_call call = {
-		.view = view, .request = request, .name = command->names[0], .json = &json};
+	struct command_call call = {.view = view,
+				    .request = request,
+				    .name = command->names[0],
+				    .json = &json,
+				    .status = 200};
 
 	answer->type = "application/json";
 	json_begin(&json, &answer->body);
 	command->run(&call);
+	answer->status = call.status;
 	answer->task = call.task;
 	if (!call.task)
 		command_write_end(&json, call.name, call.error);
@@ -199,7 +214,7 @@ void command_answer(const struct admin_view *view, const struct admin_request *r
 	status = command_check(command, request, &why);
 	answer->asks_for_name = status == 401;
 	if (status == 405)
-		admin_add_header(answer, "Allow", command->is_upload ? "POST" : "GET, HEAD");
+		admin_add_header(answer, "Allow", needs_post(command) ? "POST" : "GET, HEAD");
 	if (status != 200)
 		command_refuse(name, status, why.text, answer);
 	else if (!command->is_always && !replica_is_serving(view->replica))

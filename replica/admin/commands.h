@@ -15,6 +15,7 @@ struct command_call {
 	const char *name;
 	struct json *json;
 	struct admin_task *task; /* set by a command whose answer is made in steps */
+	int status;              /* of the answer; 200 at first */
 	const char *error;       /* what is wrong, if anything is; said behind the rest */
 	char text[160];          /* room for it */
 };
@@ -23,6 +24,7 @@ enum command_access {
 	COMMAND_LOCAL,  /* for this machine and for super */
 	COMMAND_PUBLIC, /* for everybody */
 	COMMAND_NAMES,  /* it shows paths, sessions or clients: admin_visitor.sees_names */
+	COMMAND_LOGIN,  /* it needs a login, and checks the permissions itself */
 	COMMAND_SUPER,
 };
 
@@ -34,6 +36,7 @@ struct command {
 	bool changes_state; /* refused to a browser that another site may have sent */
 	bool is_always;     /* answered by a server that serves nobody, too */
 	bool is_upload;     /* POST, and no other way */
+	bool takes_json;    /* likewise, with admin_request.body */
 };
 
 /* By any of its names; NULL: there is none. */
@@ -58,7 +61,10 @@ void command_refuse(const char *name, int status, const char *error, struct admi
 /* The last two fields of every answer, and its end. */
 void command_write_end(struct json *json, const char *name, const char *error);
 
-/* commands_server.c, commands_clients.c and commands_lists.c, for the table. */
+/* Reads the body of shed_connections. Returns NULL, or what is wrong with it. */
+const char *command_read_percentage(struct bytes body, int64_t *ret_percentage);
+
+/* commands_*.c, for the table. */
 void command_configuration(struct command_call *call);
 void command_dirs(struct command_call *call);
 void command_environment(struct command_call *call);
@@ -81,6 +87,7 @@ void command_connections(struct command_call *call);
 void command_connection_stat_reset(struct command_call *call);
 void command_dump(struct command_call *call);
 void command_observer_connection_stat_reset(struct command_call *call);
+void command_shed_connections(struct command_call *call);
 void command_stat_reset(struct command_call *call);
 void command_stats(struct command_call *call);
 void command_watch_summary(struct command_call *call);

@@ -51,6 +51,7 @@ struct admin_request {
 	const char *path;
 	struct admin_argument arguments[ADMIN_ARGUMENTS_MAX];
 	size_t argument_count;
+	struct bytes body; /* only for a command that takes JSON */
 	struct admin_visitor visitor;
 };
 

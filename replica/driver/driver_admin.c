@@ -53,6 +53,21 @@ static bool tell_of_restore(struct http_exchange *exchange, const struct command
 	return true;
 }
 
+/* True: the request is refused. One that command_check refuses gets its answer from the loop. */
+static bool begin_body(const struct driver *driver, const struct command *command,
+		       struct http_exchange *exchange)
+{
+	struct driver_sight *sight = exchange->data;
+	struct error why;
+
+	if (command_check(command, &exchange->request, &why) != 200 ||
+	    driver_body_open(&sight->body, &driver->admin->body_count, exchange))
+		return false;
+	command_refuse(command->names[0], 503, "Too many such commands are in progress; try again",
+		       &exchange->answer);
+	return true;
+}
+
 static bool begin(struct http_exchange *exchange, void *data)
 {
 	const struct driver *driver = data;
@@ -69,6 +84,8 @@ static bool begin(struct http_exchange *exchange, void *data)
 	process_look(&sight->process);
 	sight->data_size = process_directory_size(driver->data_path);
 	sight->log_size = process_directory_size(driver->log_path);
+	if (command && command->takes_json)
+		return begin_body(driver, command, exchange);
 	return command && command->is_upload && transfer_begin(driver->admin->transfer, exchange);
 }
 
@@ -76,8 +93,10 @@ static void end(struct http_exchange *exchange, void *data)
 {
 	struct driver_sight *sight = exchange->data;
 
-	if (sight)
-		buf_release(&sight->history);
+	if (!sight)
+		return;
+	buf_release(&sight->history);
+	driver_body_release(&sight->body);
 	free(sight);
 }
 
@@ -171,6 +190,7 @@ static bool answer(struct http_exchange *exchange, void *data)
 {
 	struct driver *driver = data;
 	const struct command *command = find_command(driver, &exchange->request);
+	struct driver_sight *sight = exchange->data;
 
 	if (driver_is_over(driver)) {
 		admin_abandon(&exchange->answer);
@@ -181,7 +201,10 @@ static bool answer(struct http_exchange *exchange, void *data)
 		return answer_transfer(driver, command, exchange);
 	if (ask_history(driver, exchange))
 		return false;
+	if (exchange->upload >= 0)
+		driver_body_read(&sight->body, exchange);
 	answer_for_a_slice(driver, exchange);
+	driver_pump(driver); /* a command may have closed connections */
 	return true;
 }
 

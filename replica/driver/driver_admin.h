@@ -2,6 +2,7 @@
 #define REPLICA_IO_DRIVER_ADMIN_H
 
 #include "replica/admin/view.h"
+#include "replica/driver/driver_body.h"
 #include "replica/driver/driver_impl.h"
 #include "replica/driver/driver_transfer.h"
 #include "replica/http/http.h"
@@ -17,6 +18,7 @@ struct driver_admin {
 	uv_timer_t clock;       /* of the trend and the events */
 	uint64_t expired_count; /* METRIC_SESSIONS_EXPIRED, as far as the events have it */
 	int64_t backup_due_s;   /* The checkup reads it for struct monitor. */
+	atomic_uint body_count; /* driver_body.h */
 	char hostname[256];
 	char *file_text; /* zoo.cfg at the start, without its secrets */
 };
@@ -27,6 +29,7 @@ struct driver_sight {
 	int64_t data_size;
 	int64_t log_size;
 	struct buf history; /* The loop adds the reply to page_ask_history, once it has come. */
+	struct driver_body body;
 };
 
 /* Everything that an answer is made of, as it is now. */

@@ -4,6 +4,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/descriptors.c %D%/descriptors.h \
 	%D%/driver.c %D%/driver.h \
 	%D%/driver_admin.c %D%/driver_admin.h \
+	%D%/driver_body.c %D%/driver_body.h \
 	%D%/driver_budget.c %D%/driver_budget.h \
 	%D%/driver_checkup.c \
 	%D%/driver_clients.c %D%/driver_clients.h \

@@ -50,6 +50,7 @@ server_sources = \
 	%D%/role.c %D%/role.h \
 	%D%/server.c %D%/server.h \
 	%D%/server_impl.h \
+	%D%/shed.c %D%/shed.h \
 	%D%/stats.c \
 	%D%/sync.c %D%/sync.h \
 	%D%/tick.c \

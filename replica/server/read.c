@@ -14,6 +14,7 @@
 #include "replica/server/local.h"
 #include "replica/server/past.h"
 #include "replica/server/reply.h"
+#include "replica/server/shed.h"
 #include "replica/server/usage.h"
 #include "replica/server/watching.h"
 #include "src/base/endian.h"
@@ -315,7 +316,7 @@ static enum zk_code read_who_am_i(struct read *read)
 	return ZK_OK;
 }
 
-/* ---- the ensemble (zk/ensemble.h) ---- */
+/* ---- the ensemble (zk/ensemble.h, zk/shed.h) ---- */
 
 static enum zk_code read_ensemble(struct read *read)
 {
@@ -351,6 +352,29 @@ static enum zk_code read_handover(struct read *read)
 	if (reader.error)
 		return ZK_MARSHALLINGERROR;
 	action_emit(read->server, &action);
+	return ZK_OK;
+}
+
+static enum zk_code read_shed(struct read *read)
+{
+	const struct server_config *config = &read->server->config;
+	struct auth_ids ids = auth_get_ids(&read->connection->auth);
+	struct zk_acls acls =
+		acl_list_acls(tree_find(read->server->tree, bytes_of_text("/"))->acls);
+	struct zk_shed_result result;
+	struct jute_reader reader;
+	int32_t percentage;
+
+	if (!config->skip_acl && !auth_permits_all(&config->auth, &ids, &acls))
+		return ZK_NOAUTH;
+	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
+	percentage = jute_read_int(&reader);
+	if (reader.error)
+		return ZK_MARSHALLINGERROR;
+	if (percentage < 0 || percentage > 100)
+		return ZK_BADARGUMENTS;
+	result = shed_connections(read->server, percentage, read->connection);
+	zk_shed_result_write(read->out, &result);
 	return ZK_OK;
 }
 
@@ -390,6 +414,7 @@ static const struct {
 	{ZK_OP_WHO_AM_I, read_who_am_i},
 	{ZK_OP_ENSEMBLE, read_ensemble},
 	{ZK_OP_HANDOVER, read_handover},
+	{ZK_OP_SHED, read_shed},
 	{ZK_OP_ADD_WATCH, read_add_watch},
 	{ZK_OP_CHECK_WATCHES, read_check_watches},
 	{ZK_OP_REMOVE_WATCHES, read_remove_watches},

@@ -16,6 +16,7 @@
 #include "replica/server/relay.h"
 #include "replica/server/reply.h"
 #include "replica/server/role.h"
+#include "replica/server/shed.h"
 #include "replica/server/sync.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -222,6 +223,16 @@ void server_connection_closed(struct server *server, connection_id_t id)
 	ASSERT(connection);
 	connection_free(server, connection);
 	server->actions.count = 0;
+}
+
+struct zk_shed_result server_shed(struct server *server, int32_t percentage)
+{
+	struct zk_shed_result result;
+
+	action_begin_event(server);
+	result = shed_connections(server, percentage, NULL);
+	intake_unstall(server);
+	return result;
 }
 
 /* Watchers that passed a maximum while events were delivered. */

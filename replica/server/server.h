@@ -23,6 +23,7 @@
 #include "src/zk/ensemble.h"
 #include "src/zk/keeper.h"
 #include "src/zk/record.h"
+#include "src/zk/shed.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -292,6 +293,9 @@ void server_connection_heard(struct server *server, connection_id_t connection);
 
 /* The connection ended: by its peer, an error, or a SERVER_CLOSE that has been performed. */
 void server_connection_closed(struct server *server, connection_id_t connection);
+
+/* Close 0 to 100 percent of the connections whose clients can move (shed.h). */
+struct zk_shed_result server_shed(struct server *server, int32_t percentage);
 
 /* What the other side of a SASL exchange makes of a token. */
 struct server_sasl_step {

@@ -30,7 +30,7 @@
  *	            sync  forward  proposal                    to the leader, or to the log
  *	            read  watching  past                       from the tree, or from the history
  *	               |
- *	clients     usage  authentication  keeper              load, rights and extensions
+ *	clients     usage  authentication  keeper  shed        load, rights and extensions
  *	            touch  ping  lease  local                  how long a session lives
  *	               |
  *	output      reply  limiting  connection  queue  action

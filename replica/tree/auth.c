@@ -580,6 +580,15 @@ bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 	return auth_is_super(ids);
 }
 
+bool auth_permits_all(const struct auth_rules *rules, const struct auth_ids *ids,
+		      const struct zk_acls *acls)
+{
+	for (int32_t perm = 1; perm < ZK_PERM_ALL; perm <<= 1)
+		if (!auth_permits(rules, ids, acls, perm))
+			return false;
+	return true;
+}
+
 /* ---- the fix-up of what a client asks for ---- */
 
 static bool expand_auth(const struct auth_rules *rules, const struct auth_ids *ids, int32_t perms,

@@ -106,6 +106,9 @@ enum { AUTH_CHECKED_SIZE_MAX = 128 << 20 };
 /* Does any entry of acls give one of perms to one of ids? (ZooKeeperServer.checkACL) */
 bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 		  const struct zk_acls *acls, int32_t perms);
+/* Whether the ids have each of the five permissions, by one entry or by several. */
+bool auth_permits_all(const struct auth_rules *rules, const struct auth_ids *ids,
+		      const struct zk_acls *acls);
 bool auth_is_super(const struct auth_ids *ids);
 
 /*

@@ -64,6 +64,8 @@ command_function command_top;
 command_function command_config, command_reconfig;
 /* command_ensemble.c */
 command_function command_handover, command_status;
+/* command_shed.c */
+command_function command_shed;
 
 /* ---- what they share ---- */
 

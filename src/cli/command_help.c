@@ -86,6 +86,9 @@ static const char *const descriptions[][2] = {
 		   "  -R          also for everything below the path\n"
 		   "  -v VERSION  fail unless the ACL has this version\n" STAT},
 	{"setquota", "Limits the size of a subtree.\n" QUOTA},
+	{"shed",
+	 "Closes connections until the servers have about equally many. With a percentage,\n"
+	 "closes that share of one server's. Sessions survive. Needs all permissions on /.\n"},
 	{"stat", "Prints the versions, times and zxids of a znode.\n" WATCH},
 	{"status", "Prints the health of the ensemble and of each member, even without a quorum.\n"
 		   "Exits with 0 if healthy, 1 if degraded or unknown, and 2 if not serving.\n"

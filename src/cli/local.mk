@@ -15,6 +15,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_quota.c \
 	%D%/command_revert.c \
 	%D%/command_session.c \
+	%D%/command_shed.c \
 	%D%/command_top.c \
 	%D%/command_watch.c \
 	%D%/command_znode.c \

@@ -37,6 +37,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
 	%D%/rename_marker.c %D%/rename_marker.h \
+	%D%/shed.c %D%/shed.h \
 	%D%/stamp.c %D%/stamp.h \
 	%D%/unreported.h \
 	%D%/version.c %D%/version.h \

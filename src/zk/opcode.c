@@ -124,6 +124,8 @@ static inline __attribute__((always_inline)) struct row row_of(int32_t opcode)
 		return (struct row){"ensemble", "NA", NULL, 0, 0};
 	case ZK_OP_HANDOVER:
 		return (struct row){"handover", "NA", NULL, 0, 0};
+	case ZK_OP_SHED:
+		return (struct row){"shed", "NA", NULL, 0, 0};
 	case ZK_OP_SET_ACL_IF:
 		return (struct row){"setACLIf", "SETA", "setAcl", WRITE | WITH_STAT,
 				    ZK_FEATURE(SET_ACL_IF)};

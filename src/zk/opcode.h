@@ -52,6 +52,7 @@ enum zk_opcode {
 	ZK_OP_RECALL = 10001,   /* not in ZooKeeper: zk/recall.h */
 	ZK_OP_ENSEMBLE = 10010, /* nor are these: zk/ensemble.h */
 	ZK_OP_HANDOVER = 10011,
+	ZK_OP_SHED = 10012,       /* zk/shed.h */
 	ZK_OP_SET_ACL_IF = 10020, /* zk/keeper.h */
 	ZK_OP_CREATE_SESSION = -10,
 	ZK_OP_CLOSE_SESSION = -11,

@@ -1,5 +1,6 @@
 # The harness of the scripts (test-lib.sh), and the functions and programs that they share.
 EXTRA_DIST += \
+	%D%/admin.py \
 	%D%/apache-data.py \
 	%D%/apache-keys.py \
 	%D%/apache-keys.txt \

@@ -21,6 +21,7 @@ unit_tests += \
 	%D%/test-server-sasl \
 	%D%/test-server-sessions \
 	%D%/test-server-vectors \
+	%D%/test-shed \
 	%D%/test-throttles \
 	%D%/test-unreported
 

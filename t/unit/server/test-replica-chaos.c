@@ -18,6 +18,7 @@ struct chaos {
 	struct client clients[CLIENT_COUNT];
 	size_t write_count;
 	size_t move_count;
+	size_t shed_count;
 };
 
 static connection_id_t connection_of(const struct chaos *chaos, const struct client *client)
@@ -145,6 +146,16 @@ static void act(struct chaos *chaos, struct client *client)
 		lose(chaos, client);
 }
 
+static void shed(struct chaos *chaos, int64_t sid)
+{
+	struct fake_driver *driver = cluster_driver(&chaos->cluster, sid);
+
+	if (!driver->replica || !replica_is_serving(driver->replica))
+		return;
+	chaos->shed_count += (size_t)server_shed(replica_server(driver->replica), 50).closed_count;
+	fake_perform_all(driver);
+}
+
 static void disturb(struct chaos *chaos)
 {
 	struct sim_ensemble *cluster = &chaos->cluster;
@@ -189,6 +200,8 @@ static void run(uint64_t seed)
 			(void)cluster_step(cluster);
 		if (prng_below(&cluster->chance, 60) == 0)
 			disturb(chaos);
+		if (step % 50 == 49)
+			shed(chaos, 1 + step / 50 % CLUSTER_NODE_COUNT);
 		if (prng_below(&cluster->chance, 10) == 0)
 			cluster_run(cluster, 40);
 	}
@@ -203,6 +216,7 @@ static void run(uint64_t seed)
 	/* The run has had writes and moves to judge. */
 	assert_true(chaos->write_count > 10);
 	assert_true(chaos->move_count > CLIENT_COUNT);
+	assert_true(chaos->shed_count > 0);
 	sim_ensemble_release(cluster);
 	test_free(chaos);
 }

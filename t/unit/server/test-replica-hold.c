@@ -30,6 +30,22 @@ static void test_committed_writes_are_answered_and_the_others_are_sent_again(voi
 	assert_null(tree_find_session(leaders_tree(f), f->session));
 }
 
+static void test_held_connections_are_not_shed(void **state)
+{
+	struct fixture *f = *state;
+	struct buf record = fake_record();
+
+	begin(f);
+	assert_int_not_equal(cluster_connect(&f->cluster, f->home, OTHER, 0), 0);
+	isolate(f, f->home);
+	cluster_run(&f->cluster, CLUSTER_SILENCE_MS + 400);
+	jute_write_int(&record, 100);
+	fake_request(f->driver, OTHER, ZK_OP_SHED, &record);
+	buf_release(&record);
+	assert_int_equal(cluster_code(&f->cluster, f->home, OTHER), ZK_OK);
+	assert_false(fake_is_closed(f->driver, CLIENT));
+}
+
 static void test_a_write_that_the_same_leader_has_proposed_is_not_sent_again(void **state)
 {
 	struct fixture *f = *state;
@@ -570,6 +586,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_committed_writes_are_answered_and_the_others_are_sent_again),
+		TEST(test_held_connections_are_not_shed),
 		TEST(test_a_write_that_the_same_leader_has_proposed_is_not_sent_again),
 		TEST(test_a_write_is_neither_sent_nor_answered_after_its_client_has_moved),
 		TEST(test_a_connection_whose_session_has_moved_is_not_held),

@@ -1,8 +1,10 @@
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/admin/commands.h"
 #include "replica/admin/json.h"
+#include "replica/admin/json_read.h"
 #include "replica/admin/monitor.h"
 #include "replica/admin/prometheus.h"
 #include "replica/admin/routes.h"
@@ -330,6 +332,70 @@ static void monitoring_gets_the_same_values_in_each_form(void **state)
 	metrics_free(metrics);
 }
 
+/* ---- shed_connections ---- */
+
+static void expect_percentage(const char *body, int64_t expected)
+{
+	int64_t percentage = -1;
+
+	assert_null(command_read_percentage(bytes_of_text(body), &percentage));
+	assert_int_equal(percentage, expected);
+}
+
+static void expect_refused(const char *body, const char *beginning)
+{
+	int64_t percentage;
+	const char *error = command_read_percentage(bytes_of_text(body), &percentage);
+
+	if (!error || strncmp(error, beginning, strlen(beginning)) != 0)
+		fail_msg("%s: %s", body, error ? error : "it was accepted");
+}
+
+static void a_percentage_is_read_from_any_json(void **state)
+{
+	expect_percentage("{\"percentage\":0}", 0);
+	expect_percentage(" {\r\n\t\"percentage\" : 100 }\n", 100);
+	expect_percentage("{\"percentage\": \"25\"}", 25);
+	expect_percentage("{\"percentage\": 33.9}", 33);
+	expect_percentage("{\"percentage\": 1, \"percentage\": 2} and more", 2);
+	expect_percentage("{\"a\\\"\": [true, false, null, -1.5e+3, {}, []], \"percentage\": 7,"
+			  "\"b\": {\"percentage\": 9}}",
+			  7);
+}
+
+static void a_wrong_body_is_explained(void **state)
+{
+	static const char *const malformed[] = {"percentage=5",
+						"{",
+						"{\"percentage\"",
+						"{\"percentage\" 5}",
+						"{\"percentage\":}",
+						"{\"percentage\":5",
+						"{\"percentage\":5,}",
+						"{percentage:5}",
+						"{\"percentage\":05}",
+						"{\"percentage\":5.}",
+						"{\"percentage\":5e}",
+						"{\"percentage\":\"5\n\"}",
+						"\"\\"};
+	static const char *const wrong[] = {"101",  "-1",       "4294967346", "1.5e9", "1.5E9",
+					    "\"\"", "\"many\"", "true",       "null",  "[5]"};
+	char body[128] = "";
+
+	for (size_t i = 0; i < sizeof(malformed) / sizeof(malformed[0]); i++)
+		expect_refused(malformed[i], "Invalid JSON");
+	for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+		(void)snprintf(body, sizeof(body), "{\"percentage\": %s}", wrong[i]);
+		expect_refused(body, "Percentage must be between 0 and 100");
+	}
+	expect_refused("", "Missing required field");
+	expect_refused("[{\"percentage\": 5}]", "Missing required field");
+	memset(body, 0, sizeof(body));
+	memset(body, '[', JSON_READ_DEPTH_MAX + 1);
+	memset(body + JSON_READ_DEPTH_MAX + 1, ']', JSON_READ_DEPTH_MAX + 1);
+	expect_refused(body, "Invalid JSON");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -345,6 +411,8 @@ int main(void)
 		cmocka_unit_test(others_see_how_the_server_is_and_super_all),
 		cmocka_unit_test(every_command_is_found_by_all_its_names),
 		cmocka_unit_test(monitoring_gets_the_same_values_in_each_form),
+		cmocka_unit_test(a_percentage_is_read_from_any_json),
+		cmocka_unit_test(a_wrong_body_is_explained),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
