@@ -31,7 +31,7 @@ with_http () {
 	shift 2
 	free_port && http_port=$ret_port &&
 	write_zoo_cfg "$http_name" "admin.serverPort=$http_port" "$super_digest" "$@" &&
-	sed -i '/admin.enableServer/d' "$http_name/zoo.cfg" &&
+	sed -i 's/^admin.enableServer=.*/admin.enableServer=true/' "$http_name/zoo.cfg" &&
 	echo "$http_port" >"$http_name/http" &&
 	"start_$http_kind" "$http_name" &&
 	wait_for 20 "grep forceHttps $http_name/zoo.cfg || http $http_name GET /commands/ruok"
@@ -62,8 +62,9 @@ def request(method, path, headers, body=None):
 
 def shape(value):
     if isinstance(value, dict):
-        # Keys that are ids, paths or times are one.
-        return {k if k[0].isalpha() else "*": shape(v) for k, v in value.items()}
+        # Keys that are ids, paths or times are one. Apache 3.10 has renamed os.memory.*.
+        return {k.replace("jvm.memory.", "os.memory.") if k[0].isalpha() else "*": shape(v)
+                for k, v in value.items()}
     if isinstance(value, list):
         return [shape(v) for v in value[:1]]
     return "number" if isinstance(value, (int, float)) and value is not True else repr(type(value))
@@ -155,8 +156,8 @@ test_expect_success APACHE_HTTP 'each command has the fields of Apache, by the s
 test_expect_success APACHE_HTTP 'each value of monitor is one of Apache, by its type' '
 	http zkfsd keys monitor >zkfsd.monitor &&
 	test_grep "^znode_count int" zkfsd.monitor &&
-	# These are new in 3.9, or our own.
-	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^client_(memory_|descriptors)|^tree_memory_|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
+	# These are new in 3.9 or 3.10, or our own.
+	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^op_count_|^ttl_node_|^client_(memory_|descriptors)|^tree_memory_|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
 	test_cmp /dev/null unknown
 '
 
@@ -164,7 +165,8 @@ test_expect_success 'metrics are those of mntr' '
 	http zkfsd GET /metrics >metrics &&
 	four_letter "$(cat zkfsd/port)" mntr >mntr &&
 	grep -c "^# TYPE .* summary" metrics &&
-	sed -n "s/^# TYPE \([a-z_]*\) \(gauge\|counter\)$/zk_\1/p" metrics | grep -Ev "zk_(process|zkfs)_" | sort >in_metrics &&
+	sed -n "s/^# TYPE \([a-z_]*\) \(gauge\|counter\)$/zk_\1/p" metrics | grep -Ev "zk_(process|zkfs)_" |
+		sed "/^zk_op_count_total$/!s/_total$//" | sort -u >in_metrics &&
 	cut -f 1 mntr | grep -Ev "^zk_(avg|min|max|cnt|sum|p[0-9]*)_|version|server_state" |
 		sed -E "s/^zk_.*_(limit_(refusals|delays)|failover_connections)$/zk_\1/" | sort -u >in_mntr &&
 	sed -i -E "/^zk_(avg|min|max)_/d" in_metrics &&
@@ -194,7 +196,10 @@ test_expect_success APACHE_PROMETHEUS 'each metric is one of Apache, by its type
 		stop_server counting-$kind &&
 		sed -n "s/^# TYPE //p" out | grep -Ev "^(zkfs_|client_memory_|tree_memory_|client_descriptors|limit_|lease_|(planned_)?failover)" | sort >$kind.types || return 1
 	done &&
-	comm -13 apache.types zkfsd.types >unknown &&
+	# A counter has one name before 3.10, and another since.
+	sed -i "s/_total counter$/ counter/; /^op_count/d; /^ttl_node_/d" apache.types zkfsd.types &&
+	sort -u apache.types >theirs.types &&
+	sort -u zkfsd.types | comm -13 theirs.types - >unknown &&
 	test_cmp /dev/null unknown
 '
 

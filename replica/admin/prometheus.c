@@ -1,5 +1,6 @@
 #include "replica/admin/prometheus.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "replica/admin/json.h"
@@ -7,10 +8,13 @@
 #include "src/zk/ensemble_text.h"
 #include "src/zk/ensemble_warnings.h"
 
+enum { NAME_SIZE = 64 };
+
 struct output {
 	const struct admin_request *request;
 	struct buf *text;
-	const char *family; /* the last one that has a sample for each of several labels */
+	char family[NAME_SIZE]; /* the last one that has a sample for each of several labels */
+	struct output *totals;  /* It collects the counters under their names with _total. */
 };
 
 static bool is_wanted(const struct admin_request *request, const char *name)
@@ -38,18 +42,10 @@ static bool begin(const struct output *output, const char *name, const char *typ
 /* The samples of one family have one heading. */
 static bool begin_once(struct output *output, const char *name, const char *type)
 {
-	if (output->family && strcmp(output->family, name) == 0)
+	if (strcmp(output->family, name) == 0)
 		return is_wanted(output->request, name);
-	output->family = name;
+	(void)snprintf(output->family, sizeof(output->family), "%s", name); /* it fits */
 	return begin(output, name, type);
-}
-
-static void write_number(void *data, const char *name, enum monitor_kind kind, int64_t value)
-{
-	const struct output *output = data;
-
-	if (begin(output, name, kind == MONITOR_COUNTER ? "counter" : "gauge"))
-		buf_printf(output->text, "%s %lld.0\n", name, (long long)value);
 }
 
 static void write_ratio(void *data, const char *name, uint64_t sum, uint64_t count)
@@ -110,22 +106,41 @@ static void write_summary(void *data, const struct monitor_summary *summary)
 	write_quantile(text, summary, "0.5", 500);
 	if (summary->detail == METRIC_ADVANCED) {
 		write_quantile(text, summary, "0.9", 900);
+		write_quantile(text, summary, "0.95", 950);
 		write_quantile(text, summary, "0.99", 990);
 	}
 	write_part(text, summary, "count", summary->summary->count);
 	write_part(text, summary, "sum", summary->summary->sum);
 }
 
-static void write_keyed(void *data, const char *name, enum monitor_kind kind, const char *key,
-			int64_t value)
+static void write_sample(struct output *output, const char *name, enum monitor_kind kind,
+			 const char *key, int64_t value)
 {
-	struct output *output = data;
-
 	if (!begin_once(output, name, kind == MONITOR_COUNTER ? "counter" : "gauge"))
 		return;
 	buf_append_text(output->text, name);
 	write_labels(output->text, key, NULL);
 	buf_printf(output->text, " %lld.0\n", (long long)value);
+}
+
+/* Apache 3.10 appends _total to the name of a counter, unless it ends so already. */
+static void write_keyed(void *data, const char *name, enum monitor_kind kind, const char *key,
+			int64_t value)
+{
+	struct output *output = data;
+	char total[NAME_SIZE];
+
+	write_sample(output, name, kind, key, value);
+	if (kind != MONITOR_COUNTER ||
+	    bytes_ends_with(bytes_of_text(name), bytes_of_text("_total")))
+		return;
+	(void)snprintf(total, sizeof(total), "%s_total", name); /* it fits */
+	write_sample(output->totals, total, kind, key, value);
+}
+
+static void write_number(void *data, const char *name, enum monitor_kind kind, int64_t value)
+{
+	write_keyed(data, name, kind, NULL, value);
 }
 
 static void write_labelled(struct output *output, const char *name, const char *label,
@@ -157,15 +172,13 @@ static void write_disks(const struct monitor_disk *disks, struct output *output)
 }
 
 /* What Prometheus' own libraries tell of every process (exportJvmInfo). */
-static void write_process(const struct monitor_process *process, const struct output *output)
+static void write_process(const struct monitor_process *process, struct output *output)
 {
-	write_number((void *)output, "process_open_fds", MONITOR_GAUGE,
-		     (int64_t)process->open_files);
-	write_number((void *)output, "process_max_fds", MONITOR_GAUGE,
-		     (int64_t)process->open_files_max);
-	write_number((void *)output, "process_resident_memory_bytes", MONITOR_GAUGE,
+	write_number(output, "process_open_fds", MONITOR_GAUGE, (int64_t)process->open_files);
+	write_number(output, "process_max_fds", MONITOR_GAUGE, (int64_t)process->open_files_max);
+	write_number(output, "process_resident_memory_bytes", MONITOR_GAUGE,
 		     (int64_t)process->resident_size);
-	write_number((void *)output, "process_virtual_memory_bytes", MONITOR_GAUGE,
+	write_number(output, "process_virtual_memory_bytes", MONITOR_GAUGE,
 		     (int64_t)process->virtual_size);
 	if (begin(output, "process_cpu_seconds_total", "counter"))
 		buf_printf(output->text, "process_cpu_seconds_total %llu.%03llu\n",
@@ -365,10 +378,15 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 	static const struct monitor_visitor visitor = {write_number, write_ratio, write_summary,
 						       write_keyed};
 	static const struct per_namespace_visitor keyed = {write_summary, write_keyed};
-	struct output output = {.request = request, .text = text};
+	struct buf totals_text;
+	struct output totals = {.request = request, .text = &totals_text};
+	struct output output = {.request = request, .text = text, .totals = &totals};
 
+	buf_init(&totals_text, SIZE_MAX); /* no more than the counters in text */
 	monitor_visit(monitor, &visitor, &output);
 	per_namespace_visit(monitor, &keyed, &output);
+	buf_append(text, totals_text.data, totals_text.size);
+	buf_release(&totals_text);
 	write_certificates(monitor, &output);
 	write_disks(monitor->disks, &output);
 	write_data_check(&output, &monitor->data_check);

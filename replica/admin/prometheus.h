@@ -6,7 +6,8 @@
 
 /*
  * The answer to /metrics: Prometheus' text format, with the names and types of Apache's
- * PrometheusMetricsProvider. Arguments name[] pick some.
+ * PrometheusMetricsProvider. Its names and quantiles changed in 3.10, and the answer has both the
+ * old and the new ones. Arguments name[] pick some.
  */
 #define PROMETHEUS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 

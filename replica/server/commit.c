@@ -1,5 +1,6 @@
 #include "replica/server/commit.h"
 
+#include "replica/metrics/operations.h"
 #include "replica/server/answer.h"
 #include "replica/server/establish.h"
 #include "replica/server/forward.h"
@@ -34,6 +35,8 @@ static void answer(struct server *server, struct connection *connection, const s
 		err = queued->err;
 	answer_write(&reply, reply_begin(server, connection, queued->request.xid, err));
 	reply_count(server, connection, &queued->request);
+	if (err == ZK_OK)
+		metrics_count_operation(server->config.metrics, queued->request.opcode);
 	reply_end(server, connection);
 }
 
@@ -209,6 +212,16 @@ static void follow_session(struct server *server, const struct txn *txn)
 	}
 }
 
+static void apply_counted(struct server *server, const struct txn *txn)
+{
+	struct tree_ttl_counts before = tree_ttl_counts(server->tree), after;
+
+	apply_txn(&server->apply, txn);
+	after = tree_ttl_counts(server->tree);
+	metrics_count(server->config.metrics, METRIC_TTL_CREATED, after.added - before.added);
+	metrics_count(server->config.metrics, METRIC_TTL_DELETED, after.removed - before.removed);
+}
+
 void commit_apply(struct server *server, const struct txn *txn)
 {
 	if (server->role.kind == SERVER_LEARNER)
@@ -226,7 +239,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 		audit_log_session_end(server->config.audit_log,
 				      tree_find_session(server->tree, txn->header.session_id),
 				      server->config.audit_user);
-	apply_txn(&server->apply, txn);
+	apply_counted(server, txn);
 	if (txn->header.type == ZK_OP_SET_ACL)
 		server->acl_zxid = txn->header.zxid;
 	watching_count_told(server);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "replica/metrics/operations.h"
 #include "replica/server/forward.h"
 #include "replica/server/keeper.h"
 #include "replica/server/lease.h"
@@ -66,11 +67,17 @@ static void turn_away(struct server *server, struct connection *connection)
 				 "its session has expired, or the password is wrong");
 }
 
+static void welcome_new(struct server *server, struct connection *connection)
+{
+	metrics_count_operation(server->config.metrics, ZK_OP_CREATE_SESSION);
+	welcome(server, connection);
+}
+
 void establish_finish(struct server *server, struct connection *connection, bool is_valid)
 {
 	ASSERT(connection->state == CONNECTION_ESTABLISHING);
 	if (is_valid)
-		welcome(server, connection);
+		welcome_new(server, connection);
 	else
 		connection_close(server, connection, "the leader did not create its session");
 }
@@ -160,7 +167,7 @@ static void begin_session(struct server *server, struct connection *connection)
 	connection_set_session(server, connection, id);
 	if (is_local) {
 		local_begin(server, id, connection->timeout_ms);
-		welcome(server, connection);
+		welcome_new(server, connection);
 		return;
 	}
 	connection->state = CONNECTION_ESTABLISHING;

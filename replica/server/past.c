@@ -1,5 +1,6 @@
 #include "replica/server/past.h"
 
+#include "replica/metrics/operations.h"
 #include "replica/server/action.h"
 #include "replica/server/queue.h"
 #include "replica/server/reply.h"
@@ -107,6 +108,7 @@ static void answer(struct server *server, struct connection *connection, enum zk
 
 	ASSERT(queued && queued->kind == QUEUED_PAST);
 	reply_count(server, connection, &queued->request);
+	metrics_count_operation(server->config.metrics, queued->request.opcode);
 	buf_append(reply_begin(server, connection, queued->request.xid, code), body.data,
 		   bytes_size(body));
 	reply_end(server, connection);

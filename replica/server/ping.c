@@ -1,5 +1,6 @@
 #include "replica/server/ping.h"
 
+#include "replica/metrics/operations.h"
 #include "replica/server/queue.h"
 #include "replica/server/reply.h"
 #include "src/zk/opcode.h"
@@ -47,6 +48,7 @@ void ping_review(struct server *server, struct connection *connection)
 	queue_remove(server, ping);
 	reply_code(server, connection, ZK_XID_PING, ZK_OK);
 	reply_count(server, connection, &request);
+	metrics_count_operation(server->config.metrics, ZK_OP_PING);
 }
 
 msec_t ping_next_tick_ms(const struct server *server)

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "replica/metrics/operations.h"
 #include "replica/server/action.h"
 #include "replica/server/authentication.h"
 #include "replica/server/keeper.h"
@@ -500,6 +501,7 @@ void read_execute(struct server *server, struct connection *connection,
 			    .body = request->body};
 
 	reply_count(server, connection, request);
+	metrics_count_operation(server->config.metrics, request->opcode);
 	connection->executing = request;
 	if (connection->offered_features && keeper_is_oversized(server, connection, request))
 		answer(&read, request->xid, refuse_oversized);

@@ -137,6 +137,13 @@ const struct znode *tree_next_removable(struct tree *tree);
 void tree_rewind_with_ttl(struct tree *tree);
 const struct znode *tree_next_with_ttl(struct tree *tree);
 
+/* How many TTL znodes this tree has gained and lost in its life. */
+struct tree_ttl_counts {
+	uint64_t added;
+	uint64_t removed;
+};
+struct tree_ttl_counts tree_ttl_counts(const struct tree *tree);
+
 /* The znode after this one in that order among those below top, which is the first. */
 const struct znode *tree_next_within(const struct znode *znode, const struct znode *top);
 

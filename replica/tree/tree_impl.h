@@ -18,8 +18,9 @@ struct tree {
 	struct map_entry *next_removable; /* NULL: the end */
 	struct list with_ttl;             /* those of them that have a TTL */
 	struct list *next_with_ttl;       /* with_ttl itself: the end */
-	struct map quotas;                /* by the path that each is for */
-	struct list walks;                /* struct subtree_walk */
+	struct tree_ttl_counts ttl_counts;
+	struct map quotas; /* by the path that each is for */
+	struct list walks; /* struct subtree_walk */
 	struct changes changes;
 	struct tree_observer *observer;
 	struct znode *root;

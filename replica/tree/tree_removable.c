@@ -26,8 +26,10 @@ void tree_add_removable(struct tree *tree, const struct znode *znode)
 	removable->znode = znode;
 	list_init(&removable->ttl_link);
 	if (znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types) ==
-	    ZNODE_TTL)
+	    ZNODE_TTL) {
 		list_append(&tree->with_ttl, &removable->ttl_link);
+		tree->ttl_counts.added++;
+	}
 	map_insert(&tree->removables, &removable->entry, key_of(&removable->znode));
 }
 
@@ -40,6 +42,7 @@ void tree_drop_removable(struct tree *tree, const struct znode *znode)
 	removable = map_item(entry, struct removable, entry);
 	if (tree->next_with_ttl == &removable->ttl_link)
 		tree->next_with_ttl = removable->ttl_link.next;
+	tree->ttl_counts.removed += list_is_linked(&removable->ttl_link);
 	list_remove(&removable->ttl_link);
 	if (tree->next_removable == entry)
 		tree->next_removable = map_next(&tree->removables, entry);
@@ -75,4 +78,9 @@ const struct znode *tree_next_with_ttl(struct tree *tree)
 		return NULL;
 	tree->next_with_ttl = link->next;
 	return list_item(link, struct removable, ttl_link)->znode;
+}
+
+struct tree_ttl_counts tree_ttl_counts(const struct tree *tree)
+{
+	return tree->ttl_counts;
 }

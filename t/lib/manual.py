@@ -158,8 +158,10 @@ def check_references():
 
 
 def check_metrics(answer):
+    exported = set(re.findall(r"^# TYPE (\S+)", Path(answer).read_text(), re.M))
+    exported -= {name + "_total" for name in exported}
     compare("metrics", names(section("zkfsd-http.7", "METRICS")),
-            set(re.findall(r"^# TYPE (\S+)", Path(answer).read_text(), re.M)))
+            {re.sub(r"^op_count_(?!total).*", "op_count_*", name) for name in exported})
 
 
 def check_admin_commands(answer):

@@ -315,6 +315,7 @@ static void monitoring_gets_the_same_values_in_each_form(void **state)
 			  "# TYPE readlatency summary\n"
 			  "readlatency{quantile=\"0.5\",} NaN\n"
 			  "readlatency{quantile=\"0.9\",} NaN\n"
+			  "readlatency{quantile=\"0.95\",} NaN\n"
 			  "readlatency{quantile=\"0.99\",} NaN\n"
 			  "readlatency_count 0.0\n"
 			  "readlatency_sum 0.0\n");
@@ -329,6 +330,32 @@ static void monitoring_gets_the_same_values_in_each_form(void **state)
 	assert_non_null(strstr(words, "\nzk_p999_readlatency\t0\n"));
 	free(words);
 	buf_release(&buf);
+	metrics_free(metrics);
+}
+
+static void counters_have_their_old_names_and_those_with_total(void **state)
+{
+	struct metrics *metrics = metrics_new();
+	const struct monitor monitor = {.metrics = metrics};
+	const struct admin_request request = {.arguments = {{"name[]", "looking_count"},
+							    {"name[]", "looking_count_total"},
+							    {"name[]", "op_count_total"},
+							    {"name[]", "op_count_total_total"}},
+					      .argument_count = 4};
+	struct buf buf;
+
+	metrics_count(metrics, METRIC_LOOKING, 3);
+	buf_init(&buf, 1 << 20);
+	prometheus_write(&monitor, &request, &buf);
+	expect_text(&buf, "# HELP looking_count looking_count\n"
+			  "# TYPE looking_count counter\n"
+			  "looking_count 3.0\n"
+			  "# HELP op_count_total op_count_total\n"
+			  "# TYPE op_count_total counter\n"
+			  "op_count_total 0.0\n"
+			  "# HELP looking_count_total looking_count_total\n"
+			  "# TYPE looking_count_total counter\n"
+			  "looking_count_total 3.0\n");
 	metrics_free(metrics);
 }
 
@@ -411,6 +438,7 @@ int main(void)
 		cmocka_unit_test(others_see_how_the_server_is_and_super_all),
 		cmocka_unit_test(every_command_is_found_by_all_its_names),
 		cmocka_unit_test(monitoring_gets_the_same_values_in_each_form),
+		cmocka_unit_test(counters_have_their_old_names_and_those_with_total),
 		cmocka_unit_test(a_percentage_is_read_from_any_json),
 		cmocka_unit_test(a_wrong_body_is_explained),
 	};
