@@ -64,6 +64,16 @@ test_expect_success 'a certificate can be optional, or not asked for' '
 	scrape https $https_port --cert tls/stranger.pem
 '
 
+test_expect_success "the JVM's property for revocation applies" '
+	make_certificate bob && openssl ca -config tls/ca.cnf -revoke tls/bob.crt &&
+	openssl ca -config tls/ca.cnf -gencrl | cat tls/ca.pem - >tls/listed.pem &&
+	serve ssl.trustStore.location=tls/listed.pem &&
+	scrape https $https_port --cert tls/bob.pem &&
+	stop_server server && echo com.sun.net.ssl.checkRevocation=true >>server/zoo.cfg &&
+	start_zkfsd server &&
+	scrape https $https_port --cert tls/alice.pem && ! scrape https $https_port --cert tls/bob.pem
+'
+
 test_expect_success 'the lists of protocols and suites apply' '
 	serve ssl.need.client.auth=false ssl.enabledProtocols=TLSv1.2 \
 		ssl.ciphersuites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384 &&

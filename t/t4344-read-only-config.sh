@@ -171,4 +171,32 @@ test_expect_success OPENSSL 'a TLS-only zoo.cfg closes the plain port of the sto
 	! four_letter "$(cat 1/port)" ruok
 EOT
 
+# takes LINE CONDITION: that holds after a reconfig of server 2, and after each of two restarts.
+takes () {
+	reconfigure 4 "$1" '' &&
+	wait_for 30 "grep -Fx '$1' \"\$(newest_in /mnt/2)\" && $2" &&
+	for restart in 1 2
+	do
+		stop 2 && launch_member zkfsd 2 &&
+		wait_for 30 "zkfsd --status /mnt/etc/2/zoo.cfg" && eval "$2" &&
+		reconfigure 4 "$(line_of 4)" '' || return 1
+	done
+}
+
+test_expect_success OPENSSL 'a port that a reconfig has closed stays closed despite zoo.cfg' - <<\EOT
+	plain=$(cat 2/port) && free_port && secure=$ret_port &&
+	sed -i "s/^clientPort=.*/clientPort=$plain/" 2/zoo.cfg &&
+	{ echo "secureClientPort=$secure" && tls_lines | sed 's,=.*tls/,=/mnt/tls/,'; } >>2/zoo.cfg &&
+	stop 2 && start_member zkfsd 2 &&
+	takes "$(line_of 2);0.0.0.0:$plain;0.0.0.0:$secure" "tls_word $secure ruok server" &&
+	takes "$(line_of 2);0.0.0.0:$plain" "! tls_word $secure ruok server" &&
+	takes "$(line_of 2);;0.0.0.0:$secure" "tls_word $secure ruok server && ! four_letter $plain ruok" &&
+	test_grep "clientPort: is ignored, because a reconfig has closed the port" 2/log
+EOT
+
+test_expect_success OPENSSL "the port of clientPort can become the TLS port" - <<\EOT
+	free_port &&
+	takes "$(line_of 2);0.0.0.0:$ret_port;0.0.0.0:$plain" "tls_word $plain ruok server"
+EOT
+
 test_done

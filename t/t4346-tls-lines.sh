@@ -75,6 +75,18 @@ test_expect_success 'config -c lists the plain ports' - <<\EOT
 	test_equal "$(address_of 1 2 3 | paste -s -d ,)" "$(cli config -c | cut -d ' ' -f 2)"
 EOT
 
+test_expect_success 'a leader whose copy lacks a TLS port gets it from a member, and stores it' - <<\EOT
+	stop_ensemble &&
+	sed -i "s/;127.0.0.1:$secure\$//" "$(dynamic_file 2)" "$(dynamic_file 3)" &&
+	start_member zkfsd 2 3 &&
+	test_equal 0 "$(cli config | grep -c ":$secure")" &&
+	start_member zkfsd 1 &&
+	wait_for 30 "cli config | grep ':$secure'" &&
+	wait_for 30 "cmp '$(dynamic_file 1)' '$(dynamic_file 2)'" &&
+	speaks_tls $secure &&
+	let_lead 3
+EOT
+
 test_expect_success 'the two ports can be swapped' - <<\EOT
 	give 1 $secure $plain && holds 1 'speaks_plain $secure && speaks_tls $plain' &&
 	give 1 $plain $secure && holds 1 'speaks_plain $plain && speaks_tls $secure'
@@ -150,6 +162,7 @@ EOT
 
 test_expect_success 'a line with which a server could not start is refused' - <<\EOT
 	test_fails_with 'also its quorum or election port' cli reconfig -add '5=localhost:1:2;;2' &&
+	test_fails_with 'is not a valid host' cli reconfig -add '5=localhost:1:2;;h :3' &&
 	test_fails_with 'also its plain client port' cli reconfig -add '5=localhost:1:2;3;3' &&
 	test_fails_with 'has an address and port of server' cli reconfig -add '5=h:1:2;;h:3,6=i:1:2;;h:3' &&
 	test_fails_with 'the new line needs one too' cli reconfig -add "$(line 2 '' '')"

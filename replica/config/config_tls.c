@@ -168,6 +168,7 @@ int config_check_tls(struct config *config)
 		config->client_tls.checks_revocation = config->checks_revocation;
 	if (!config_is_given(config, "ssl.quorum.crl"))
 		config->quorum_tls.checks_revocation = config->checks_revocation;
+	config->http.metrics_tls.checks_revocation = config->checks_revocation;
 	error = check_ports_of_clients(config);
 	if (error < 0 || !config_is_ensemble(config))
 		return error;

@@ -99,6 +99,8 @@ static int add_server(struct config *config, const struct place *place, const ch
 		return config_fail(config, place, "%s", why.text);
 	server->line = place->line;
 	config->server_count++;
+	if (config_version(config) == 0 && quorum_server_check_hosts(server, &why) < 0)
+		return config_fail(config, place, "%s", why.text);
 	if (server->address_count == 1 || config->multi_address)
 		return 0;
 	/* The leader's setting has allowed a line that a reconfig stored. */

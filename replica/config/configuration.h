@@ -106,8 +106,10 @@ struct config {
 	char *client_port_address;   /* NULL: all addresses */
 	bool is_client_port_of_line; /* the own server line alone has it */
 	bool is_client_line_ignored; /* plain_port.h */
-	bool is_plain_port_fixed;    /* Only zoo.cfg decides on it (plain_port.h). */
-	int secure_client_port;      /* for TLS; -1: none */
+	bool is_plain_port_closed;   /* A note overrides a read-only zoo.cfg (port_note.h). */
+	bool is_secure_port_closed;
+	bool is_plain_port_fixed; /* Only zoo.cfg decides on it (plain_port.h). */
+	int secure_client_port;   /* for TLS; -1: none */
 	char *secure_client_port_address;
 	bool is_secure_port_of_line;  /* The own line or a note (port_note.h) names it. */
 	bool is_secure_line_ignored;  /* A note overrides the own line. */

@@ -7,9 +7,10 @@
 #include "src/base/mem.h"
 #include "src/base/text.h"
 
-#define NOTE "# server %" PRId64 " keeps its %s client port: "
-#define NONE "none"
-#define AT   " at "
+#define NOTE   "# server %" PRId64 " keeps its %s client port: "
+#define NONE   "none"
+#define CLOSED "closed"
+#define AT     " at "
 
 static const char *const names[] = {[PORT_PLAIN] = "plain", [PORT_SECURE] = "TLS"};
 
@@ -46,13 +47,16 @@ void port_notes_release(struct port_notes *notes)
 char *port_note_make(enum port_kind kind, int64_t myid, const char *host, int port)
 {
 	if (port < 0)
-		return mem_printf(NOTE NONE "\n", myid, names[kind]);
+		return mem_printf(NOTE "%s\n", myid, names[kind],
+				  port == PORT_NOTE_CLOSED ? CLOSED : NONE);
 	return mem_printf(NOTE "%d" AT "%s\n", myid, names[kind], port, host ? host : "0.0.0.0");
 }
 
 static struct noted_port parse_value(const char *value)
 {
-	struct noted_port port = {.is_noted = true, .is_none = strcmp(value, NONE "\n") == 0};
+	struct noted_port port = {.is_noted = true,
+				  .is_none = strcmp(value, NONE "\n") == 0,
+				  .is_closed = strcmp(value, CLOSED "\n") == 0};
 	char *end;
 	long number = strtol(value, &end, 10);
 

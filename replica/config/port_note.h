@@ -13,6 +13,9 @@
  *	# server 4 keeps its plain client port: none
  *	# server 4 keeps its TLS client port: 2281 at 0.0.0.0
  *
+ * A port that the line has dropped gets the note "closed". A read-only zoo.cfg may still name that
+ * port, and the note keeps it from opening again.
+ *
  * At a start, a note takes the place of that part of the line. A part without a note was written by
  * an operator, or was obeyed when it was stored. The plain note is the first line of the file, and
  * the TLS note follows it or takes its place.
@@ -29,13 +32,16 @@ struct port_notes {
 void port_notes_read(struct port_notes *notes, const char *text, size_t size);
 void port_notes_release(struct port_notes *notes);
 
-/* The caller frees the result. The port is -1 for none, and the host NULL for all addresses. */
+enum { PORT_NOTE_NONE = -1, PORT_NOTE_CLOSED = -2 };
+
+/* The caller frees the result. The host is NULL for all addresses. */
 char *port_note_make(enum port_kind kind, int64_t myid, const char *host, int port);
 
 struct noted_port {
-	bool is_noted; /* The file has a note for this server. */
-	bool is_none;  /* The note says "none". */
-	char *host;    /* The caller frees it. It is NULL unless the note has a valid port. */
+	bool is_noted;  /* The file has a note for this server. */
+	bool is_none;   /* The note says "none". */
+	bool is_closed; /* The note says "closed". */
+	char *host;     /* The caller frees it. It is NULL unless the note has a valid port. */
 	int number;
 };
 

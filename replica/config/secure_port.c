@@ -16,15 +16,21 @@ static void take(struct config *config, const char *host, int port)
 	config->secure_client_port_address = mem_strdup(host);
 }
 
-/* False if there is no note for this server. secureClientPort wins over the note. */
+/* False if there is no note for this server. secureClientPort wins over it, unless it is outdated. */
 static bool take_note(struct config *config)
 {
 	struct noted_port note = port_notes_get(&config->port_notes, PORT_SECURE, config->myid);
 
+	config->is_secure_port_closed = note.is_closed && config->has_members_in_data_dir;
+	if (config->is_secure_port_closed && config->secure_client_port >= 0) {
+		config_warn_of(config, "secureClientPort",
+			       "is ignored, because a reconfig has closed the port");
+		config->secure_client_port = -1;
+	}
 	if (note.host && config->secure_client_port < 0)
 		take(config, note.host, note.number);
 	free(note.host);
-	return note.is_noted;
+	return note.is_noted && !note.is_closed;
 }
 
 /* As QuorumPeerConfig.setupSecureClientPort, but a reconfig can't update a read-only zoo.cfg. */

@@ -207,6 +207,19 @@ static bool is_same_election_place(const struct quorum_server *a, const struct q
 
 /* ---- all of it ---- */
 
+/* This can happen without a new version (members_is_stripped). */
+static bool has_gained_secure_port(const struct driver_servers *before,
+				   const struct driver_servers *servers)
+{
+	for (size_t i = 0; i < before->count; i++) {
+		const struct quorum_server *now = find(servers, before->servers[i].id);
+
+		if (now && now->secure_client_host && !before->servers[i].secure_client_host)
+			return true;
+	}
+	return false;
+}
+
 void driver_follow_members(struct driver *driver)
 {
 	const struct zab *zab = replica_zab(driver->replica);
@@ -230,7 +243,8 @@ void driver_follow_members(struct driver *driver)
 	tell_sasl(driver);
 	if (!is_same_election_place(old_self, self))
 		move_peers(driver, self);
-	store_members(driver, driver_follow_own_line(driver, old_self));
+	store_members(driver, driver_follow_own_line(driver, old_self) ||
+				      has_gained_secure_port(&before, servers));
 	driver_release_servers(&before);
 }
 

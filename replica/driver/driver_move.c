@@ -199,8 +199,9 @@ void driver_begin_moves(struct driver *driver)
 	const struct config *config = driver->config;
 	struct driver_ports *ports = driver->ports;
 
-	ports->plain.was_in_line = config->is_client_port_of_line || driver->self->client_host;
-	ports->secure.was_in_line = config->is_secure_port_of_line;
+	ports->plain.was_in_line = config->is_client_port_of_line || config->is_plain_port_closed ||
+				   driver->self->client_host;
+	ports->secure.was_in_line = config->is_secure_port_of_line || config->is_secure_port_closed;
 	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
 	    driver->self->client_host)
 		ports->plain.move_due_ms = loop_now_ms(driver->loop);
@@ -226,14 +227,17 @@ static char *make_note(const struct driver *driver, enum port_kind kind)
 	bool has_part = part_of(driver->self, kind).host != NULL;
 	bool is_needed;
 
+	if (!has_part && port->was_in_line && port->number < 0)
+		return port_note_make(kind, driver->config->myid, NULL, PORT_NOTE_CLOSED);
 	if (kind == PORT_PLAIN && driver->config->is_plain_port_fixed)
-		return has_part ? port_note_make(kind, driver->config->myid, NULL, -1) : NULL;
+		return has_part ? port_note_make(kind, driver->config->myid, NULL, PORT_NOTE_NONE)
+				: NULL;
 	if (has_part)
 		is_needed = port->move_due_ms != 0;
 	else if (kind == PORT_PLAIN)
 		is_needed = keeps_plain_port(driver);
 	else
-		is_needed = port->was_in_line && port->number >= 0;
+		is_needed = port->was_in_line;
 	return is_needed ? port_note_make(kind, driver->config->myid, port->host, port->number)
 			 : NULL;
 }

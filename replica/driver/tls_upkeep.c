@@ -9,7 +9,7 @@
 
 enum {
 	/*
-	 * For each context that fetches, of which a server has up to four. The pool of a member has
+	 * For each context that fetches, of which a server has up to five. The pool of a member has
 	 * more threads than that, so that its SASL steps never wait for a responder.
 	 */
 	FETCHES_RUNNING_MAX = 4,

@@ -261,20 +261,38 @@ int members_parse(struct bytes text, struct members *ret_members)
 	return 0;
 }
 
-zxid_t members_parse_version(struct bytes text)
+static void explain_server(const struct property *line, struct error *ret_error)
 {
-	const struct property *line = NULL;
-	struct members members = {0};
-	struct properties properties;
-	zxid_t version = -1;
+	struct quorum_server server;
+	struct error why;
+	int64_t sid;
 
+	if (parse_key(line->key, "server.", &sid) < 0)
+		error_set(ret_error, 0, "a server line has an invalid ID");
+	else if (quorum_server_parse(sid, line->value, &server, &why) < 0)
+		error_set(ret_error, 0, "server.%" PRId64 ": %.160s", sid, why.text);
+	else
+		quorum_server_release(&server);
+}
+
+zxid_t members_explain(struct bytes text, struct error *ret_error)
+{
+	struct members members = {.version = -1};
+	struct properties properties;
+
+	error_set(ret_error, 0, "it has an unknown key, invalid groups or too many servers");
 	properties_init(&properties);
 	if (bytes_size(text) > 0 && properties_parse(&properties, text.data, bytes_size(text)) == 0)
-		line = properties_find(&properties, "version");
-	if (line && set_version(&members, line->key, line->value) == 0)
-		version = members.version;
+		for (size_t i = 0; i < properties.count; i++) {
+			const struct property *line = &properties.entries[i];
+
+			if (strcmp(line->key, "version") == 0)
+				(void)set_version(&members, line->key, line->value); /* else -1 */
+			else if (is_of_kind(line->key, &kinds[0]))
+				explain_server(line, ret_error);
+		}
 	properties_release(&properties);
-	return version;
+	return members.version;
 }
 
 static void write_group(const struct members *members, size_t first, struct buf *text)

@@ -7,6 +7,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
+#include "src/base/error.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -58,8 +59,8 @@ struct members {
  * then. Of two lines with one key the later counts, as in Java.
  */
 int members_parse(struct bytes text, struct members *ret_members);
-/* Return the version of a text that members_parse refuses, or -1 if that is unreadable too. */
-zxid_t members_parse_version(struct bytes text);
+/* Say why members_parse refuses a text. Return its version, or -1 if that is unreadable too. */
+zxid_t members_explain(struct bytes text, struct error *ret_error);
 void members_copy(struct members *ret_copy, const struct members *members);
 void members_release(struct members *members); /* takes a zeroed one */
 

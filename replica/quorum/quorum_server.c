@@ -13,8 +13,8 @@
 enum { PARTS_MAX = 5, PORT_MAX = 65535 };
 
 static const char grammar[] =
-	"needs host:quorumPort:electionPort[:participant|observer][;[clientHost:]clientPort]"
-	"[;[clientHost:]secureClientPort]";
+	"needs host:quorumPort:electionPort[:participant|observer][;[[clientHost:]clientPort]"
+	"[;[clientHost:]secureClientPort]]";
 
 /*
  * Cuts text at its colons, in place, but not at those inside brackets, and
@@ -70,7 +70,7 @@ static int parse_role(const char *text, bool *ret_is_observer, struct error *ret
 static int parse_host(const char *text, char **ret_host, struct error *ret_error)
 {
 	for (const char *at = text; *at; at++)
-		if ((unsigned char)*at <= ' ' || *at == '\\' || *at == '\x7f')
+		if (((unsigned char)*at < ' ' && *at != '\t') || *at == '\\' || *at == '\x7f')
 			return error_set(ret_error, -EINVAL, "'%s' is not a valid host", text);
 	*ret_host = mem_strdup(text);
 	return 0;
@@ -165,6 +165,28 @@ int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret
 	else
 		*ret_server = server;
 	return error;
+}
+
+static bool has_blank(const char *host)
+{
+	return host && strpbrk(host, " \t");
+}
+
+static const char *find_host_with_blank(const struct quorum_server *server)
+{
+	for (size_t i = 0; i < server->address_count; i++)
+		if (has_blank(server->addresses[i].host))
+			return server->addresses[i].host;
+	if (has_blank(server->client_host))
+		return server->client_host;
+	return has_blank(server->secure_client_host) ? server->secure_client_host : NULL;
+}
+
+int quorum_server_check_hosts(const struct quorum_server *server, struct error *ret_error)
+{
+	const char *host = find_host_with_blank(server);
+
+	return host ? error_set(ret_error, -EINVAL, "'%s' is not a valid host", host) : 0;
 }
 
 void quorum_server_release(struct quorum_server *server)

@@ -49,6 +49,11 @@ struct quorum_server {
  */
 int quorum_server_parse(int64_t id, const char *value, struct quorum_server *ret_server,
 			struct error *ret_error);
+/*
+ * Refuses a host with a blank, in a line that an operator has written. The parser accepts it,
+ * because Apache's leader commits such a line, and its followers have to go on.
+ */
+int quorum_server_check_hosts(const struct quorum_server *server, struct error *ret_error);
 void quorum_server_release(struct quorum_server *server);
 void quorum_server_copy(struct quorum_server *ret_copy, const struct quorum_server *server);
 

@@ -302,13 +302,15 @@ static enum zk_code check_line(const struct reconfig_rules *rules, const struct 
 			       const struct member *member, bool is_added, struct error *ret_error)
 {
 	struct quorum_server server;
+	struct error why;
 	const char *fault;
 
 	if (old && strcmp(old->address, member->address) == 0)
 		return ZK_OK;
 	if (quorum_server_parse(member->sid, member->address, &server, ret_error) < 0)
 		return ZK_BADARGUMENTS;
-	fault = find_fault(rules, &server);
+	fault = quorum_server_check_hosts(&server, &why) < 0 ? why.text
+							     : find_fault(rules, &server);
 	if (is_added && old && loses_all_ports(rules, old, member))
 		fault = "its present line has its client port, so the new line needs one too";
 	quorum_server_release(&server);

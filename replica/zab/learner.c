@@ -550,7 +550,7 @@ static void take_config(struct zab *zab, struct bytes text)
 	if (bytes_size(text) <= 1)
 		return;
 	if (members_parse(text, &members) < 0) {
-		zab_refuse_unreadable(zab, members_parse_version(text));
+		zab_refuse_unreadable(zab, text, 0);
 		if (!zab->is_dead)
 			zab_log(zab, LOG_LEVEL_WARN, "the leader's configuration can't be read");
 		return;

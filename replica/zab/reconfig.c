@@ -18,7 +18,8 @@ bool zab_is_reconfig(const struct zab *zab, const struct blob *txn)
 	       endian_get_u32(txn->bytes + TYPE_AT) == ZK_OP_RECONFIG;
 }
 
-bool zab_read_reconfig(const struct blob *txn, struct members *ret_members)
+/* The text is null if the transaction is malformed. */
+static struct bytes text_of(const struct blob *txn)
 {
 	size_t size = txn->size - HEADER_SIZE;
 	struct jute_reader reader;
@@ -27,7 +28,12 @@ bool zab_read_reconfig(const struct blob *txn, struct members *ret_members)
 	jute_reader_init(&reader, txn->bytes + HEADER_SIZE, size, size);
 	(void)jute_read_ustring(&reader); /* its path is always the same */
 	text = jute_read_buffer(&reader);
-	return !reader.error && members_parse(text, ret_members) == 0;
+	return reader.error ? BYTES_NULL : text;
+}
+
+bool zab_read_reconfig(const struct blob *txn, struct members *ret_members)
+{
+	return members_parse(text_of(txn), ret_members) == 0;
 }
 
 /* The voters may be others from now on; the driver keeps both configurations. */
@@ -48,15 +54,21 @@ void zab_see_members(struct zab *zab, const struct members *members)
 	follow_up(zab);
 }
 
-void zab_refuse_unreadable(struct zab *zab, zxid_t version)
+void zab_refuse_unreadable(struct zab *zab, struct bytes text, zxid_t zxid)
 {
+	struct error why;
+	zxid_t version = members_explain(text, &why);
+
+	if (zxid != 0)
+		version = zxid;
 	if (zab->config.may_reconfigure && version > zab->committed_members.version)
 		zab_fatal(
 			zab,
-			"the ensemble's configuration, version %llx, has a line that this release "
-			"can't read, and this server must not vote with an older one; upgrade it, "
-			"or correct the line with reconfig on the other servers",
-			(unsigned long long)version);
+			"this server can't read version %llx of the ensemble's configuration (%s), "
+			"and must not vote with an older one. Upgrade it, or correct that with "
+			"reconfig. If the other servers are no quorum, stop them, and start first "
+			"those that have exited",
+			(unsigned long long)version, why.text);
 }
 
 void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn)
@@ -66,7 +78,7 @@ void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn)
 	if (!zab_is_reconfig(zab, txn))
 		return;
 	if (!zab_read_reconfig(txn, &members)) {
-		zab_refuse_unreadable(zab, zxid);
+		zab_refuse_unreadable(zab, text_of(txn), zxid);
 		return;
 	}
 	if (members.version > zab->last_seen_members.version)
@@ -165,6 +177,16 @@ static void adopt_newer(struct zab *zab, const struct members *members)
 	zab->looking.is_electing = false; /* it begins anew, with these voters */
 }
 
+/* /zookeeper/config can change without a transaction only while the server has no role. */
+static void adopt_fuller(struct zab *zab, int64_t sid, const struct members *members)
+{
+	if (zab->state != ZAB_LOOKING)
+		zab_leave(zab, LOG_LEVEL_INFO,
+			  "the lines of server %lld have TLS ports that this server's copy lacks",
+			  (long long)sid);
+	zab_activate_members(zab, members, ZAB_NOBODY);
+}
+
 void zab_adopt_members(struct zab *zab, int64_t sid, struct bytes bytes)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);
@@ -179,11 +201,11 @@ void zab_adopt_members(struct zab *zab, int64_t sid, struct bytes bytes)
 		return;
 	if (members_parse(notification.config, &members) < 0) {
 		if (is_member && zab->state == ZAB_LOOKING)
-			zab_refuse_unreadable(zab, members_parse_version(notification.config));
+			zab_refuse_unreadable(zab, notification.config, 0);
 		return;
 	}
 	if (is_member && members_is_stripped(own, &members))
-		zab_activate_members(zab, &members, ZAB_NOBODY);
+		adopt_fuller(zab, sid, &members);
 	else if (zab->election.heard_version > own->version)
 		adopt_newer(zab, &members);
 	members_release(&members);

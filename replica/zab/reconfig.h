@@ -33,8 +33,11 @@ bool zab_is_reconfig(const struct zab *zab, const struct blob *txn);
 bool zab_read_reconfig(const struct blob *txn, struct members *ret_members);
 /* The last seen configuration is that one; members are copied here and below. */
 void zab_see_members(struct zab *zab, const struct members *members);
-/* The configuration of that version can't be read. The server stops if it is newer than its own. */
-void zab_refuse_unreadable(struct zab *zab, zxid_t version);
+/*
+ * That configuration can't be read. The server stops if it is newer than its own. zxid is that of
+ * its transaction, or 0 if it came in another way.
+ */
+void zab_refuse_unreadable(struct zab *zab, struct bytes text, zxid_t zxid);
 /* A transaction was appended: if it is a reconfig, it is the last seen configuration. */
 void zab_note_reconfig(struct zab *zab, zxid_t zxid, const struct blob *txn);
 /* The newest reconfig that the log has is the last seen configuration, if it is newer. */

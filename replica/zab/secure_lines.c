@@ -20,16 +20,15 @@ static bool is_old(const struct zab *zab, const char *version)
 	return false;
 }
 
-/* Once the lines have a secure part, only additions are refused, so old members can be removed. */
+/* Once the lines have a secure part, a reconfig may still remove the old members. */
 static bool is_affected(const struct zab *zab, const struct members *members,
 			const struct contact *contact)
 {
-	bool is_member = members_find(&zab->committed_members, contact->sid) != NULL;
-	bool will_be_member = members_find(members, contact->sid) != NULL;
-
-	if (members_have_secure_port(&zab->committed_members))
-		return will_be_member && !is_member;
-	return will_be_member || is_member || contacts_is_joiner(zab, contact);
+	if (members_find(members, contact->sid))
+		return true;
+	return !members_have_secure_port(&zab->committed_members) &&
+	       (members_find(&zab->committed_members, contact->sid) ||
+		contacts_is_joiner(zab, contact));
 }
 
 const char *secure_lines_find_old_server(const struct zab *zab, const struct members *members,

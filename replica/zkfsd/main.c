@@ -40,7 +40,7 @@
 #include "src/io/log_signals.h"
 #include "src/io/loop.h"
 
-#define WORKER_THREADS "20"
+#define WORKER_THREADS "24"
 
 enum { EXIT_USAGE = 1, EXIT_FAILED = 1, EXIT_REFUSED = 2 };
 enum { FILE_SIZE_MIN = 4 << 20 /* the smallest segment of the log */ };

@@ -85,6 +85,24 @@ static void an_unreadable_reconfig_stops_a_follower_before_it_is_logged(void **s
 	assert_int_equal(take_actions(ZAB_APPEND), 0);
 }
 
+/* Apache's leader commits such a typo. */
+static void a_host_with_a_blank_is_readable(void **state)
+{
+	begin(THREE OWN);
+	follow(2);
+	hear_reconfig(NEW_EPOCH + 1, THREE "server.4=h4 :1:2;h4 :3\nversion=300000001");
+	assert_int_equal(take_actions(ZAB_FATAL), 0);
+	assert_non_null(members_find(zab_last_seen(rig.zab), 4));
+}
+
+static void the_reason_names_the_line(void **state)
+{
+	struct error why;
+
+	assert_int_equal(members_explain(bytes_of_text(UNREADABLE NEWER), &why), 0x200000000);
+	assert_string_equal(why.text, "server.4: more than two ';'");
+}
+
 static void an_unreadable_reconfig_that_has_been_superseded_is_logged(void **state)
 {
 	begin(THREE "version=300000002");
@@ -142,9 +160,10 @@ static void a_leader_takes_the_tls_ports_from_a_member(void **state)
 	hear_vote_with(3, "server.1=h1:1:2;5;4\n" VOTER(2) VOTER(3) OWN);
 	hear_vote_with(3, "server.1=h1:1:2;3;4\n" VOTER(2) NONVOTER(3) OWN);
 	assert_true(has_lines(STRIPPED));
+	assert_true(status().is_serving);
 	hear_vote_with(3, FULL OWN);
 	assert_true(has_lines(FULL));
-	assert_true(status().is_serving);
+	assert_false(status().is_serving);
 }
 
 static void a_follower_keeps_the_tls_ports_that_its_leader_lacks(void **state)
@@ -198,21 +217,23 @@ static void an_old_server_prevents_the_first_tls_port(void **state)
 	assert_int_equal(objector(STRIPPED), 0);
 }
 
-static void an_old_server_can_be_removed_from_tls_lines_but_not_added(void **state)
+static void with_tls_lines_an_old_server_can_only_be_removed(void **state)
 {
 	begin(FULL OWN);
 	lead(2);
 	admit_release(3, "zkfs 1.1.0-release");
 	admit_release(4, "zkfs 1.1.0-release");
 	assert_int_equal(objector("server.1=h1:1:2;;4\n" VOTER(2)), 0);
-	assert_int_equal(objector(FULL VOTER(5)), 0);
-	assert_int_equal(objector(FULL VOTER(4)), 4);
+	assert_int_equal(objector(FULL VOTER(5)), 3);
+	assert_int_equal(objector("server.1=h1:1:2;;4\n" VOTER(4)), 4);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		peers_test(an_unreadable_reconfig_stops_a_follower_before_it_is_logged),
+		peers_test(a_host_with_a_blank_is_readable),
+		cmocka_unit_test(the_reason_names_the_line),
 		peers_test(an_unreadable_reconfig_that_has_been_superseded_is_logged),
 		peers_test(a_leader_with_newer_unreadable_lines_gets_no_acknowledgement),
 		peers_test(without_reconfiguration_the_own_lines_stay),
@@ -221,7 +242,7 @@ int main(void)
 		peers_test(a_leader_takes_the_tls_ports_from_a_member),
 		peers_test(a_follower_keeps_the_tls_ports_that_its_leader_lacks),
 		peers_test(an_old_server_prevents_the_first_tls_port),
-		peers_test(an_old_server_can_be_removed_from_tls_lines_but_not_added),
+		peers_test(with_tls_lines_an_old_server_can_only_be_removed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

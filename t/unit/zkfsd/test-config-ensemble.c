@@ -57,7 +57,7 @@ static void expect_server_error(const char *value, const char *sentence)
 static void bad_server_lines_say_why(void **state)
 {
 	const char *grammar = "needs host:quorumPort:electionPort[:participant|observer]"
-			      "[;[clientHost:]clientPort][;[clientHost:]secureClientPort]";
+			      "[;[[clientHost:]clientPort][;[clientHost:]secureClientPort]]";
 
 	expect_error(MINIMAL "server.n=a:1:2\n",
 		     "zoo.cfg:3: server.n: 'n' is not a server ID, as in server.1");
@@ -74,6 +74,8 @@ static void bad_server_lines_say_why(void **state)
 	expect_server_error("a:1:2;x", "'x' is not a valid client port");
 	expect_server_error("a:1:2;3;x", "'x' is not a valid TLS port");
 	expect_server_error("a:1:2;;h:4:5", grammar);
+	expect_server_error("a :1:2", "'a ' is not a valid host");
+	expect_server_error("a:1:2;;b\tc:4", "'b\tc' is not a valid host");
 	expect_server_error("a:1:2;3;4;5", "more than two ';'");
 	expect_server_error("a:1:2|b:3:4", "several addresses need multiAddress.enabled=true");
 	expect_server_error("a:1:2|b:3:4:observer", "its addresses have different roles");
