@@ -38,9 +38,9 @@ environment_gcc = $(call servers,$(1),flags !~ /a/)
 
 # These compare with, take over from and join the earlier series of Apache ZooKeeper. The system's
 # 3.8 may be missing, and can lose writes under faults.
-suite_apache38 = $(filter $(foreach name,2002 2300 2310 2330 2400 4220,t/t$(name)-%),$(TESTS))
+suite_apache38 = $(filter $(foreach name,2002 2300 2310 2330 4220,t/t$(name)-%),$(TESTS))
 environment_apache38 = TEST_APACHE=3.8 TEST_REQUIRE_APACHE=
-suite_apache39 = $(suite_apache38) $(filter $(foreach name,4100 4102 4200 4350,t/t$(name)-%),$(TESTS))
+suite_apache39 = $(suite_apache38) $(filter $(foreach name,2400 4100 4102 4200 4350,t/t$(name)-%),$(TESTS))
 environment_apache39 = TEST_APACHE=3.9
 
 suite_sanitizers = $(call tests_where,flags ~ /a/)

@@ -13,9 +13,14 @@ test_skip_file_without APACHE,KAZOO,OPENSSL
 export no_proxy='*' TEST_TLS="$TEST_WORK/tls/client.pem" TEST_TLS_ONLY=1
 export SERVER_JVMFLAGS=-Dcom.sun.net.ssl.checkRevocation=true
 
-# The helpers for ensembles use this function, and here every port has TLS.
-four_letter () {
-	tls_word "$1" "$2" client
+# The helpers for ensembles use this function.
+mode_of () {
+	if test -n "${TEST_TLS_ONLY-}"
+	then
+		tls_word "$(cat "$1/port")" srvr client
+	else
+		four_letter "$(cat "$1/port")" srvr
+	fi | sed -n 's/^Mode: //p'
 }
 
 cli () {
@@ -151,6 +156,17 @@ test_expect_success 'no write or session is lost, and the revoked certificate ne
 	prove_load &&
 	stop_server intruder &&
 	test_equal refused "$(sort -u intruder/log)"
+EOT
+
+test_expect_success 'zkcli lets a plain ensemble with Apache 3.10 get its first TLS port' - <<\EOT
+	stop_ensemble && rm -r 1 2 3 &&
+	unset TEST_TLS_ONLY &&
+	client_parts=yes make_ensemble 2 reconfigEnabled=true $(stores ssl.) \
+		"DigestAuthenticationProvider.superDigest=$super" &&
+	launch_member apache 1 && start_member zkfsd 2 && serves 1 &&
+	free_port && : >client.properties &&
+	cli reconfig -add "$(line_of 1);$ret_port" &&
+	wait_for 30 "grep ';0.0.0.0:$ret_port' 1/zoo.cfg.dynamic.*[0-9a-f]"
 EOT
 
 test_done

@@ -194,9 +194,26 @@ test_expect_success OPENSSL 'a port that a reconfig has closed stays closed desp
 	test_grep "clientPort: is ignored, because a reconfig has closed the port" 2/log
 EOT
 
-test_expect_success OPENSSL "the port of clientPort can become the TLS port" - <<\EOT
-	free_port &&
-	takes "$(line_of 2);0.0.0.0:$ret_port;0.0.0.0:$plain" "tls_word $plain ruok server"
+test_expect_success OPENSSL "it stays closed whatever a later line has, even in that port's place" - <<\EOT
+	free_port && other=$ret_port &&
+	takes "$(line_of 2);0.0.0.0:$other;0.0.0.0:$plain" \
+		"tls_word $plain ruok server && ! four_letter $other ruok"
+EOT
+
+test_expect_success OPENSSL 'a removed server keeps its TLS port despite its outdated line' - <<\EOT
+	sed -i "s/^server.2=.*/&;$other/; /^secureClientPort=/d" 2/zoo.cfg &&
+	reconfigure 4 '' 2 &&
+	wait_for 30 '! grep ^server.2 "$(newest_in /mnt/2)"' &&
+	stop 2 && launch_member zkfsd 2 &&
+	wait_for 30 "tls_word $plain ruok server" &&
+	! four_letter $other ruok
+EOT
+
+test_expect_success OPENSSL 'a TLS-only zoo.cfg opens a TLS port that a reconfig has closed' - <<\EOT
+	stop 1 &&
+	sed -i '/^# server 1 keeps/d' "$(newest_in /mnt/1)" &&
+	sed -i '1i # server 1 keeps its TLS client port: closed' "$(newest_in /mnt/1)" &&
+	zkfsd --check /mnt/etc/1/zoo.cfg
 EOT
 
 test_done

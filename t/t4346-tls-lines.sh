@@ -6,6 +6,8 @@ test_description='server lines with a TLS port: the ports follow them, now and a
 . "$srcdir/t/lib/tls.sh"
 
 test_skip_file_without OPENSSL
+# The system's server is older than 3.10.
+unset APACHE_CLASSPATH
 use_release 1.2.0
 
 # Server 3 always has its plain port.
@@ -62,6 +64,13 @@ test_expect_success RELEASED 'a member of release 1.2.0 prevents a TLS port, eve
 	stop_member 2 &&
 	test_fails_with 'server 2 runs zkfs 1.2.0' give 1 $plain $secure &&
 	start_member zkfsd 2
+EOT
+
+test_expect_success APACHE "zkcli finds a member of Apache's that is too old" - <<\EOT
+	stop_member 2 && start_member apache 2 &&
+	test_fails_with 'server.2 runs Apache ZooKeeper 3.' give 1 $plain $secure &&
+	give 1 $plain '' &&
+	stop_member 2 && start_member zkfsd 2
 EOT
 
 test_expect_success 'a reconfig opens a TLS port, where certificates are identities' - <<\EOT
@@ -166,6 +175,31 @@ test_expect_success 'a line with which a server could not start is refused' - <<
 	test_fails_with 'also its plain client port' cli reconfig -add '5=localhost:1:2;3;3' &&
 	test_fails_with 'has an address and port of server' cli reconfig -add '5=h:1:2;;h:3,6=i:1:2;;h:3' &&
 	test_fails_with 'the new line needs one too' cli reconfig -add "$(line 2 '' '')"
+EOT
+
+# join N [PLAIN]: server N starts with a clientPort, and is added with only a TLS port. With PLAIN, its
+# first line has the plain port too.
+join () {
+	write_zoo_cfg "$1" reconfigEnabled=true $(tls_lines) && echo "$1" >"$1/data/myid" &&
+	free_port && peer_ports=$ret_port && free_port && peer_ports=$peer_ports:$ret_port &&
+	echo "server.$1=127.0.0.1:$peer_ports:observer" >>servers.cfg &&
+	{ grep ^server "$(dynamic_file 1)" && line "$1" "${2:+$(cat "$1/port")}" ''; } >>"$1/zoo.cfg" &&
+	start_member zkfsd "$1" &&
+	free_port && give "$1" '' "$ret_port"
+}
+
+test_expect_success 'the plain port of a new server stays closed, although zoo.cfg had it too' - <<\EOT
+	join 4 plain && holds 4 "is_closed $(cat 4/port) && speaks_tls $ret_port"
+EOT
+
+test_expect_success 'a plain port that was never in a line stays open, with a warning' - <<\EOT
+	join 5 && holds 5 "speaks_plain $(cat 5/port) && speaks_tls $ret_port" &&
+	test_grep "plain port $(cat 5/port) stays open" 5/log
+EOT
+
+test_expect_success 'a host can have the word version' - <<\EOT
+	cli reconfig -members "$(cli config | grep ^server | paste -s -d ,),server.7=version=x:1:2:observer" &&
+	wait_for 30 "grep ^server.7=version=x:1:2 \"\$(dynamic_file 1)\""
 EOT
 
 test_expect_success FUSE "a node's mount goes to the TLS ports of the other lines" - <<\EOT

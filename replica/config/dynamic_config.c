@@ -112,7 +112,7 @@ static char *write_members(const struct members *members, bool has_version)
 	lines = bytes_dup(buf_bytes(&text));
 	buf_release(&text);
 	if (!has_version)
-		*strstr(lines, "version=") = '\0';
+		*strstr(lines, "\nversion=") = '\0';
 	sorted = sort_lines(lines);
 	free(lines);
 	return sorted;
@@ -120,7 +120,7 @@ static char *write_members(const struct members *members, bool has_version)
 
 /* ---- zoo.cfg ---- */
 
-/* The client ports that the own line names, so that zoo.cfg no longer has to. */
+/* The client ports on which the own line has decided, so that zoo.cfg must not name them. */
 struct line_ports {
 	bool has_plain;
 	bool has_secure;
@@ -171,14 +171,24 @@ static char *edit(const char *text, const char *dynamic_file, struct line_ports 
 	return copy;
 }
 
-/* A port that has a note is not that of the line. */
+static bool line_decides(const struct config *config, const struct port_notes *notes,
+			 enum port_kind kind, bool is_in_line)
+{
+	struct noted_port note = port_notes_get(notes, kind, config->myid);
+
+	free(note.host);
+	return note.is_noted ? note.is_closed : is_in_line;
+}
+
 static struct line_ports find_line_ports(const struct config *config, const struct members *members,
 					 const struct port_notes *notes)
 {
 	const struct member *self = members_find(members, config->myid);
 
-	return (struct line_ports){.has_plain = self && self->has_client_port && !notes->plain,
-				   .has_secure = self && self->has_secure_port && !notes->secure};
+	return (struct line_ports){
+		.has_plain = line_decides(config, notes, PORT_PLAIN, self && self->has_client_port),
+		.has_secure =
+			line_decides(config, notes, PORT_SECURE, self && self->has_secure_port)};
 }
 
 static bool has_dynamic_file(const char *text)

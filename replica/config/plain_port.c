@@ -16,28 +16,23 @@ static void take(struct config *config, const char *host, int port)
 	config->client_port_address = mem_strdup(host);
 }
 
-static void forget_key(struct config *config)
-{
-	if (config->client_port >= 0)
-		config_warn_of(config, "clientPort",
-			       "is ignored, because a reconfig has closed the port");
-	config->client_port = -1;
-}
-
 /* False if there is no note for this server. clientPort wins over the note, unless it is outdated. */
 static bool take_note(struct config *config)
 {
 	struct noted_port note = port_notes_get(&config->port_notes, PORT_PLAIN, config->myid);
 
 	config->is_plain_port_closed = note.is_closed && config->has_members_in_data_dir;
-	if (config->is_plain_port_closed)
-		forget_key(config);
+	if (config->is_plain_port_closed && config->client_port >= 0) {
+		config_warn_of(config, "clientPort",
+			       "is ignored, because a reconfig has closed the port");
+		config->client_port = -1;
+	}
 	if (note.is_none)
 		config->is_plain_port_fixed = true;
 	if (note.host && config->client_port < 0 && !config->is_plain_port_fixed)
 		take(config, note.host, note.number);
 	free(note.host);
-	return note.is_noted && !note.is_closed;
+	return note.is_closed ? config->is_plain_port_closed : note.is_noted;
 }
 
 static bool collides(const struct config *config, const struct quorum_server *self)
@@ -57,7 +52,7 @@ static void ignore_line(struct config *config, const struct quorum_server *self)
 			config, &place,
 			"this server keeps port %d, regardless of the line that a reconfig gave it",
 			config->client_port);
-	else if (self->client_host)
+	else if (self->client_host && !config->is_plain_port_closed)
 		config_warn(
 			config, &place,
 			"is not set, so this server stays TLS-only and ignores port %d of its line",
@@ -100,9 +95,6 @@ int plain_port_choose(struct config *config, const struct quorum_server *self)
 		error = take_line(config, self);
 	if (error < 0)
 		return error;
-	if (config->has_members_in_data_dir && config->is_secure_port_of_line &&
-	    config->client_port == config->secure_client_port && !config->is_client_port_of_line)
-		forget_key(config);
 	if (config->client_port < 0)
 		config->is_plain_port_fixed = true;
 	if (config->client_port < 0 && config->client_port_address && !is_stored)

@@ -21,7 +21,9 @@ static bool take_note(struct config *config)
 {
 	struct noted_port note = port_notes_get(&config->port_notes, PORT_SECURE, config->myid);
 
-	config->is_secure_port_closed = note.is_closed && config->has_members_in_data_dir;
+	/* A TLS-only zoo.cfg would be left without a port. */
+	config->is_secure_port_closed =
+		note.is_closed && config->has_members_in_data_dir && !config->is_plain_port_fixed;
 	if (config->is_secure_port_closed && config->secure_client_port >= 0) {
 		config_warn_of(config, "secureClientPort",
 			       "is ignored, because a reconfig has closed the port");

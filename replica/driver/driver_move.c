@@ -74,7 +74,13 @@ static bool is_ignored(const struct driver *driver, enum port_kind kind)
 {
 	if (kind == PORT_SECURE || !driver->config->is_plain_port_fixed)
 		return false;
-	if (driver->config->client_port < 0)
+	if (driver->config->is_plain_port_closed)
+		log_warn("node",
+			 "this server stays TLS-only and ignores port %d of its new line; to allow "
+			 "plain text, remove the first line of its newest dynamic file, and "
+			 "restart it",
+			 driver->self->client_port);
+	else if (driver->config->client_port < 0)
 		log_warn("node",
 			 "this server stays TLS-only and ignores port %d of its new line; to allow "
 			 "plain text, set clientPort in %s",
@@ -221,18 +227,26 @@ static bool keeps_plain_port(const struct driver *driver)
 		(ports->secure.was_in_line && !driver->self->secure_client_host));
 }
 
+static bool is_member(const struct driver *driver)
+{
+	return members_find(zab_members(replica_zab(driver->replica)), driver->config->myid) !=
+	       NULL;
+}
+
 static char *make_note(const struct driver *driver, enum port_kind kind)
 {
 	const struct driver_port *port = port_of(driver, kind);
 	bool has_part = part_of(driver->self, kind).host != NULL;
 	bool is_needed;
 
-	if (!has_part && port->was_in_line && port->number < 0)
+	if ((!has_part && port->was_in_line && port->number < 0) ||
+	    (kind == PORT_PLAIN && driver->config->is_plain_port_closed))
 		return port_note_make(kind, driver->config->myid, NULL, PORT_NOTE_CLOSED);
 	if (kind == PORT_PLAIN && driver->config->is_plain_port_fixed)
 		return has_part ? port_note_make(kind, driver->config->myid, NULL, PORT_NOTE_NONE)
 				: NULL;
-	if (has_part)
+	/* The next start takes the line of a removed server from zoo.cfg, which may be outdated. */
+	if (has_part && (kind == PORT_PLAIN || is_member(driver)))
 		is_needed = port->move_due_ms != 0;
 	else if (kind == PORT_PLAIN)
 		is_needed = keeps_plain_port(driver);
@@ -256,9 +270,28 @@ static bool is_same_part(struct part a, struct part b)
 				: a.host == b.host;
 }
 
-bool driver_follow_own_line(struct driver *driver, const struct quorum_server *old_self)
+static void warn_of_open_plain_port(const struct driver *driver,
+				    const struct quorum_server *old_self)
 {
 	const struct driver_port *plain = &driver->ports->plain;
+
+	if (driver->self->client_host || plain->number < 0 || keeps_plain_port(driver))
+		return;
+	if (old_self->client_host && !driver->config->is_plain_port_fixed)
+		log_warn("node",
+			 "this server's new line has no client port, so port %d closes at the next "
+			 "restart unless clientPort is set",
+			 plain->number);
+	else if (driver->self->secure_client_host && !plain->was_in_line)
+		log_warn(
+			"node",
+			"this server's new line has only a TLS port, but plain port %d stays open, "
+			"because clientPort is set",
+			plain->number);
+}
+
+bool driver_follow_own_line(struct driver *driver, const struct quorum_server *old_self)
+{
 	bool has_changed = false;
 
 	for (enum port_kind kind = PORT_PLAIN; kind <= PORT_SECURE; kind++) {
@@ -271,12 +304,7 @@ bool driver_follow_own_line(struct driver *driver, const struct quorum_server *o
 	if (!has_changed)
 		return false;
 	(void)driver_move_clients(driver); /* the caller stores the notes in any case */
-	if (old_self->client_host && !driver->self->client_host && plain->number >= 0 &&
-	    !driver->config->is_plain_port_fixed && !keeps_plain_port(driver))
-		log_warn("node",
-			 "this server's new line has no client port, so port %d closes at the next "
-			 "restart unless clientPort is set",
-			 plain->number);
+	warn_of_open_plain_port(driver, old_self);
 	return true;
 }
 

@@ -83,7 +83,7 @@ bool members_have_secure_port(const struct members *members);
 
 /*
  * Return whether stripped is full without some secure parts, and perhaps without the plain parts
- * of the same lines. A server that does not know secure parts has such a copy of a configuration.
+ * of the same lines. An operator makes such a copy for a server that can't read secure parts.
  */
 bool members_is_stripped(const struct members *stripped, const struct members *full);
 

@@ -17,8 +17,8 @@
  *	plain    = [host:]clientPort
  *	secure   = [host:]secureClientPort
  *
- * The secure part is new in ZooKeeper 3.10. Apache's earlier servers ignore both client parts of
- * such a line, and zkfsd 1.2.0 and earlier can't read it.
+ * The secure part is new in ZooKeeper 3.10. Apache's earlier servers, and zkfsd 1.2.0 and earlier,
+ * can't read such a line.
  *
  * An IPv6 host is written in brackets and kept without them.
  */

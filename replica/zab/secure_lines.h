@@ -6,7 +6,8 @@
 /*
  * zkfsd 1.2.0 and earlier can't read a server line with a secure part (quorum/quorum_server.h), and
  * go on with their old members. A leader therefore lets no reconfig bring the two together. A
- * server that is down is judged by its last known version. Apache's servers don't report theirs.
+ * server that is down is judged by its last known version. Apache's servers don't report theirs
+ * to a leader, so zkcli asks them (src/cli/old_members.h).
  */
 
 /*

@@ -8,6 +8,7 @@
 #include "src/base/number.h"
 #include "src/base/properties.h"
 #include "src/cli/command.h"
+#include "src/cli/old_members.h"
 #include "src/cli/voters.h"
 #include "src/zk/code.h"
 
@@ -248,11 +249,31 @@ static int reconfigure(struct shell *shell, const struct change *change, bool sh
 	return status;
 }
 
+/* If the configuration can't be read, the reconfig reports why. */
+static int check_members(struct shell *shell)
+{
+	struct zk_get_data_response response;
+	struct zk_request request;
+	struct answer answer;
+	int status = SHELL_OK;
+
+	zk_request_get_data(&request, bytes_of_text(CONFIG), false);
+	if (session_ask(shell->session, &request, &answer) == ZK_OK) {
+		zk_get_data_response_read(&answer.body, &response);
+		status = old_members_check(shell, response.data);
+	}
+	answer_release(&answer);
+	return status;
+}
+
 int command_reconfig(struct shell *shell, const struct arguments *arguments)
 {
 	struct change change = {.version = -1};
 	int status = read_change(shell, arguments, &change);
 
+	if (status == SHELL_OK &&
+	    old_members_are_affected(change.joining ? change.joining : change.members))
+		status = check_members(shell);
 	if (status == SHELL_OK)
 		status = reconfigure(shell, &change, arguments_have(arguments, "s"));
 	change_release(&change);

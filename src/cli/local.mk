@@ -31,6 +31,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/members.c %D%/members.h \
 	%D%/messages.c %D%/messages.h \
 	%D%/multi.c %D%/multi.h \
+	%D%/old_members.c %D%/old_members.h \
 	%D%/past.c %D%/past.h \
 	%D%/past_log.c %D%/past_log.h \
 	%D%/profile.c %D%/profile.h \
