@@ -4,6 +4,7 @@ test_description='shed_connections and zkcli shed move clients, and end no sessi
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
 . "$srcdir/t/lib/zkrun.sh"
+test_with_recent_apache
 
 MOUNT_COUNT=18
 
@@ -51,6 +52,34 @@ test_expect_success 'zkcli sheds without an HTTP port, and clients return to a s
 		    assert Client(port).connect(session, password)[1] == session
 	END
 	test_grep "shed 2 of 4 connections (50%) at the request of 127.0.0.1" single/log
+EOT
+
+test_expect_success 'a client that floods the server gets the reply to each write that was applied' - <<\EOT
+	raw "$(cat single/port)" "$server_addr" <<-\END
+		import socket, subprocess, threading
+		client = Client(port)
+		client.connect(timeout_ms=10000)
+
+		def flood():
+		    try:
+		        while True:
+		            client.send_frame(request(1, *create(b"/flood/", bytes(1000), flags=2)))
+		    except OSError:
+		        pass
+
+		client.send_frame(request(1, *create(b"/flood")))
+		assert client.reply() == (1, 0)
+		threading.Thread(target=flood, daemon=True).start()
+		assert client.reply() == (1, 0)
+		zkcli = ["zkcli", "-q", "-server", args[0]]
+		subprocess.check_call(zkcli + ["shed", "100"])
+		count = 1
+		while client.socket.recv(1, socket.MSG_PEEK):
+		    assert client.reply() == (1, 0)
+		    count += 1
+		applied = subprocess.check_output(zkcli + ["getAllChildrenNumber", "/flood"])
+		assert int(applied) == count, (applied, count)
+	END
 EOT
 
 test_expect_success 'zkcli needs all permissions on the root' '
@@ -180,18 +209,53 @@ test_expect_success FUSE 'a mount that is shed goes to another member' '
 	done
 '
 
-script append <<\END
-count=0
-until test -e enough
-do
-	count=$((count + 1))
-	echo $count >>"$1" || exit
-done
-seq $count | cmp - "$1"
+# A write fails at its close, which the shell would ignore. The file "rest" asks for a pause.
+cat >append.py <<\END
+import os, sys
+lines = []
+while not os.path.exists("enough"):
+    if os.path.exists("rest"):
+        open("rest").read()
+    lines.append(f"{len(lines)}\n")
+    with open(sys.argv[1], "a") as file:
+        file.write(lines[-1])
+assert open(sys.argv[1]).readlines() == lines
 END
 
+script append <<END
+exec "$PYTHON" append.py "\$1"
+END
+
+# no_outcome_is_unknown MOUNT...
+no_outcome_is_unknown () {
+	for name
+	do
+		test -e "$name.log" && ! grep "outcome unknown" "$name.log" || return 1
+	done
+}
+
+# grows FILE
+grows () {
+	wait_for 20 "test \$(wc -c <$1) -gt $(wc -c <"$1")"
+}
+
+# Apache's own shed drops replies, so the writer rests on a FIFO meanwhile.
+return_from_apache () {
+	test "$(status_of mixed server)" = "$(address_of 1)" || return 0
+	mkfifo rest &&
+	with_admin 1 <<-\END &&
+		import os
+		with open("rest", "w"):
+		    os.remove("rest")
+		    assert shed(http, '{"percentage": 100}')[0] == 200
+	END
+	wait_for 20 'test "$(status_of mixed server)" = "$(address_of 2)"' &&
+	grows mixed/file
+}
+
 test_expect_success FUSE 'commands under locks and their writes survive repeated sheds' - <<\EOT
-	mount_for_now pinned timeout=10 "$(address_of 1)" &&
+	mount_zkfs pinned timeout=10 "$(address_of 1)" &&
+	test_when_finished "umount_zkfs pinned" &&
 	for name in m1 m2 pinned
 	do
 		spawn "on-$name" lock "$name/lock-$name" append "$name/file-$name" &&
@@ -209,6 +273,7 @@ test_expect_success FUSE 'commands under locks and their writes survive repeated
 	done &&
 	: >enough &&
 	ends on-m1 0 && ends on-m2 0 && ends on-pinned 0 && ends waiter 0 &&
+	no_outcome_is_unknown m1 m2 pinned &&
 	sessions >sessions.after &&
 	test_cmp sessions.before sessions.after
 EOT
@@ -221,6 +286,32 @@ test_expect_success 'a member without a quorum sheds nothing, and zkcli does not
 	with_admin 1 <<-\END
 		assert "not currently serving" in shed(http, '{"percentage": 100}')[1]["error"]
 	END
+EOT
+
+test_expect_success APACHE,FUSE 'a writer also survives a move to Apache, which recalls no replies' - <<\EOT
+	for number in $(seq $MOUNT_COUNT)
+	do
+		kill_mount m$number && unmount m$number || return 1
+	done &&
+	make_watched 3 maxSessionTimeout=60000 "4lw.commands.whitelist=*" &&
+	echo admin.enableServer=true >>1/zoo.cfg &&
+	launch_member apache 1 &&
+	start_member zkfsd 2 3 &&
+	serves 1 &&
+	mount_zkfs mixed timeout=20 "$(address_of 1 2 | paste -s -d ,)" &&
+	rm -f enough &&
+	spawn on-mixed lock mixed/lock append mixed/file &&
+	wait_for 30 "test -s mixed/file" &&
+	for round in 1 2 3 4 5
+	do
+		return_from_apache &&
+		cli 2 shed 100 &&
+		wait_for 20 'test "$(status_of mixed server)" = "$(address_of 1)"' &&
+		grows mixed/file || return 1
+	done &&
+	: >enough &&
+	ends on-mixed 0 &&
+	no_outcome_is_unknown mixed
 EOT
 
 test_done

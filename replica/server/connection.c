@@ -20,6 +20,7 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	list_init(&connection->stalled);
 	list_init(&connection->writer);
 	heap_entry_init(&connection->silence);
+	heap_entry_init(&connection->shed);
 	heap_entry_init(&connection->lease.entry);
 	list_init(&connection->queue);
 	list_init(&connection->backlog);
@@ -109,6 +110,7 @@ void connection_close_as(struct server *server, struct connection *connection,
 	if (server->role.learner)
 		heap_remove(&server->role.learner->silences, &connection->silence);
 	heap_remove(&server->leases.reviews, &connection->lease.entry);
+	heap_remove(&server->sheds, &connection->shed);
 	watcher_release(&server->watches, &connection->watcher);
 	while (connection->queue_count > 0)
 		queue_remove(server, queue_first(connection));
@@ -196,6 +198,8 @@ void connection_check(const struct connection *connection)
 	if (connection->failover == FAILOVER_AWAITS_OWN_MOVE)
 		ASSERT(connection->state == CONNECTION_REVALIDATING ||
 		       connection->state == CONNECTION_CLOSED);
+	ASSERT((connection->shed.index != HEAP_NOWHERE) ==
+	       (connection->state == CONNECTION_ESTABLISHED && (connection->paused & PAUSE_SHED)));
 	ASSERT(connection->lease.connected_ms <= connection->lease.renewed_ms);
 	ASSERT(connection->lease.renewed_ms <= connection->lease.pending_ms);
 	ASSERT(connection->lease.pending_ms <= connection->lease.touched_ms);

@@ -71,6 +71,7 @@ enum pause_reason {
 	PAUSE_STALLED = 8,  /* it waits until fewer requests are in process */
 	PAUSE_SASL = 16,    /* its SASL token is being looked at */
 	PAUSE_PAST = 32,    /* it waits with a write that follows a request about the past */
+	PAUSE_SHED = 64,    /* it is closed when its queue is empty (shed.h) */
 };
 
 enum {
@@ -135,6 +136,7 @@ struct connection {
 	struct list stalled;         /* on intake.stalled while paused for it */
 	struct list writer;          /* on intake.writers while PAUSE_INTAKE */
 	struct heap_entry silence;   /* in a learner's silences while ESTABLISHED */
+	struct heap_entry shed;      /* in server.sheds while PAUSE_SHED */
 	connection_id_t id;
 	enum connection_state state;
 	unsigned paused; /* enum pause_reason */

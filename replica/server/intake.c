@@ -16,6 +16,7 @@
 #include "replica/server/queue.h"
 #include "replica/server/read.h"
 #include "replica/server/reply.h"
+#include "replica/server/shed.h"
 #include "replica/server/sync.h"
 #include "replica/server/touch.h"
 #include "replica/server/usage.h"
@@ -122,6 +123,9 @@ void intake_drain(struct server *server, struct connection *connection)
 			return;
 		queue_remove(server, first);
 	}
+	if (connection->state == CONNECTION_ESTABLISHED && (connection->paused & PAUSE_SHED) &&
+	    connection->queue_count == 0 && !shed_finish(server, connection))
+		intake_resume(server, connection, PAUSE_SHED);
 	if (connection->state == CONNECTION_ESTABLISHED && !is_throttled(server, connection))
 		intake_resume(server, connection, PAUSE_THROTTLE);
 }
@@ -415,7 +419,8 @@ static bool waits_for_past(const struct connection *connection, struct bytes fra
 static bool must_wait(struct server *server, struct connection *connection, struct bytes frame)
 {
 	if (connection->state == CONNECTION_ESTABLISHING ||
-	    connection->state == CONNECTION_REVALIDATING || (connection->paused & PAUSE_SASL))
+	    connection->state == CONNECTION_REVALIDATING ||
+	    (connection->paused & (PAUSE_SASL | PAUSE_SHED)))
 		return true;
 	if (waits_for_past(connection, frame)) {
 		connection_pause(server, connection, PAUSE_PAST);

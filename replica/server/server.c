@@ -73,6 +73,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->actions.outgoing);
 	list_init(&server->intake.stalled);
 	list_init(&server->intake.writers);
+	heap_init(&server->sheds);
 	heap_init(&server->leases.reviews);
 	server->leases.confirmed = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
 	spool_init(&server->queues.others, SPOOL_CHUNK_SMALL);
@@ -91,6 +92,7 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 		connection_free(server, map_item(at, struct connection, by_id));
 	map_release(&server->connections.by_id);
 	map_release(&server->connections.by_session);
+	heap_release(&server->sheds);
 	heap_release(&server->leases.reviews);
 	if (server->started) {
 		role_end(server);

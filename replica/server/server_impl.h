@@ -160,6 +160,7 @@ struct server {
 	struct server_leases leases;
 	struct server_pings pings;
 	msec_t past_reviewed_ms; /* when overdue questions were last looked for */
+	struct heap sheds;       /* the busy connections that are being shed, by deadline */
 	struct server_intake intake;
 	struct server_connections connections;
 	struct server_queues queues;

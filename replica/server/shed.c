@@ -4,42 +4,98 @@
 #include "replica/server/touch.h"
 #include "src/base/assert.h"
 
+/* The wait for a busy connection ends before its client can miss the answer to a ping. */
+enum { TIMEOUT_SHARE = 6 };
+
+/* The connections of one kind, of which chosen_count are to go. */
+struct group {
+	int32_t count;
+	int32_t chosen_count;
+	int32_t due; /* in parts of count */
+};
+
 static bool can_move(const struct server *server, const struct connection *connection)
 {
 	return tree_find_session(server->tree, connection->session_id) &&
 	       connection->failover != FAILOVER_HELD && !connection->is_own;
 }
 
-static void shed(struct server *server, struct connection *connection)
+bool shed_finish(struct server *server, struct connection *connection)
 {
+	heap_remove(&server->sheds, &connection->shed);
+	if (connection->queue_count > 0 || !can_move(server, connection)) {
+		action_log(server, LOG_LEVEL_INFO,
+			   "session 0x%llx is not shed, because it waits for the ensemble",
+			   (unsigned long long)connection->session_id);
+		return false;
+	}
 	/* The client gets its whole timeout to find a server, unless its session is closing. */
 	(void)touch_renew(server, connection);
 	connection_close(server, connection, "an operator has shed it");
+	return true;
+}
+
+static void shed(struct server *server, struct connection *connection)
+{
+	if (connection->queue_count == 0) {
+		(void)shed_finish(server, connection); /* it can move */
+		return;
+	}
+	connection_pause(server, connection, PAUSE_SHED);
+	heap_insert(&server->sheds, &connection->shed,
+		    server->now_ms + connection->timeout_ms / TIMEOUT_SHARE);
+}
+
+/* ---- the choice ---- */
+
+static bool is_counted(const struct connection *connection, const struct connection *asker)
+{
+	return connection != asker && connection->state == CONNECTION_ESTABLISHED &&
+	       !(connection->paused & PAUSE_SHED);
+}
+
+static void plan(struct group *group, int32_t wanted_count)
+{
+	group->chosen_count = wanted_count < group->count ? wanted_count : group->count;
+	group->due = group->count / 2;
+}
+
+static bool chooses_next(struct group *group)
+{
+	group->due += group->chosen_count;
+	if (group->due < group->count)
+		return false;
+	group->due -= group->count;
+	return true;
 }
 
 struct zk_shed_result shed_connections(struct server *server, int32_t percentage,
 				       const struct connection *asker)
 {
 	struct zk_shed_result result = {0};
-	int32_t due = 50; /* hundredths of a connection; this start rounds to the nearest */
+	struct group idle = {0}, busy = {0};
 
 	ASSERT(percentage >= 0 && percentage <= 100);
 	map_for_each (&server->connections.by_id, at) {
+		const struct connection *connection = map_item(at, struct connection, by_id);
+
+		if (!is_counted(connection, asker))
+			continue;
+		if (can_move(server, connection))
+			(connection->queue_count == 0 ? &idle : &busy)->count++;
+		else
+			result.fixed_count++;
+	}
+	result.movable_count = idle.count + busy.count;
+	result.closed_count = (int32_t)(((int64_t)result.movable_count * percentage + 50) / 100);
+	plan(&idle, result.closed_count);
+	plan(&busy, result.closed_count - idle.chosen_count);
+	map_for_each (&server->connections.by_id, at) {
 		struct connection *connection = map_item(at, struct connection, by_id);
 
-		if (connection == asker || connection->state != CONNECTION_ESTABLISHED)
-			continue;
-		if (!can_move(server, connection)) {
-			result.fixed_count++;
-			continue;
-		}
-		result.movable_count++;
-		due += percentage;
-		if (due < 100)
-			continue;
-		due -= 100;
-		result.closed_count++;
-		shed(server, connection);
+		if (is_counted(connection, asker) && can_move(server, connection) &&
+		    chooses_next(connection->queue_count == 0 ? &idle : &busy))
+			shed(server, connection);
 	}
 	if (percentage > 0)
 		action_log(

@@ -9,6 +9,7 @@
 #include "replica/server/proposal.h"
 #include "replica/server/queue.h"
 #include "replica/server/removal.h"
+#include "replica/server/shed.h"
 #include "replica/server/sync.h"
 #include "src/base/assert.h"
 
@@ -123,6 +124,18 @@ static void review_past(struct server *server)
 	}
 }
 
+static void end_overdue_sheds(struct server *server)
+{
+	struct heap_entry *first;
+
+	while ((first = heap_first(&server->sheds)) && first->key <= server->now_ms) {
+		struct connection *connection = list_item(first, struct connection, shed);
+
+		if (!shed_finish(server, connection))
+			intake_resume(server, connection, PAUSE_SHED);
+	}
+}
+
 void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 {
 	action_begin_event(server);
@@ -132,6 +145,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	lease_tick(server);
 	ping_tick(server);
 	review_past(server);
+	end_overdue_sheds(server);
 	close_sessionless(server);
 	do_what_is_due(server);
 	watches_sweep(&server->watches);
@@ -148,6 +162,7 @@ msec_t server_next_tick_ms(const struct server *server)
 	struct list *first = list_first(&server->connections.unestablished);
 	const struct heap_entry *silence =
 		server->role.learner ? heap_first(&server->role.learner->silences) : NULL;
+	const struct heap_entry *shed = heap_first(&server->sheds);
 	msec_t due_ms = may_expire(server) ? session_next_expiry_ms(&server->tracker) : INT64_MAX;
 
 	if (!list_is_empty(&server->intake.stalled) && queue_takes_requests(server))
@@ -157,6 +172,8 @@ msec_t server_next_tick_ms(const struct server *server)
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
 	due_ms = msec_min(due_ms, ping_next_tick_ms(server));
 	due_ms = msec_min(due_ms, next_past_review_ms(server));
+	if (shed)
+		due_ms = msec_min(due_ms, shed->key);
 	if (!server->intake.is_open)
 		return due_ms;
 	if (silence)

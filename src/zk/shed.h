@@ -14,7 +14,7 @@
  * connection.
  */
 struct zk_shed_result {
-	int32_t closed_count;
+	int32_t closed_count;  /* including the busy ones, which first get their replies */
 	int32_t movable_count; /* before the request, so it includes the closed ones */
 	int32_t fixed_count;   /* These connections are never shed, or not at present. */
 };

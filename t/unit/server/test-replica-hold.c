@@ -46,6 +46,20 @@ static void test_held_connections_are_not_shed(void **state)
 	assert_false(fake_is_closed(f->driver, CLIENT));
 }
 
+static void test_a_shed_connection_gets_its_reply_across_a_failover(void **state)
+{
+	struct fixture *f = *state;
+
+	begin(f);
+	sim_net_cut(&f->cluster.net, f->leader, f->home);
+	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
+	assert_int_equal(server_shed(replica_server(f->driver->replica), 100).closed_count, 1);
+	fake_perform_all(f->driver);
+	sim_host_crash(sim_ensemble_host(&f->cluster, f->leader), true);
+	cluster_run(&f->cluster, CLUSTER_SILENCE_MS + 400);
+	fake_expect_reply(f->driver, CLIENT, 1, ZK_OK);
+}
+
 static void test_a_write_that_the_same_leader_has_proposed_is_not_sent_again(void **state)
 {
 	struct fixture *f = *state;
@@ -587,6 +601,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_committed_writes_are_answered_and_the_others_are_sent_again),
 		TEST(test_held_connections_are_not_shed),
+		TEST(test_a_shed_connection_gets_its_reply_across_a_failover),
 		TEST(test_a_write_that_the_same_leader_has_proposed_is_not_sent_again),
 		TEST(test_a_write_is_neither_sent_nor_answered_after_its_client_has_moved),
 		TEST(test_a_connection_whose_session_has_moved_is_not_held),

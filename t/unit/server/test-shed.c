@@ -64,7 +64,27 @@ static void the_share_is_exact_and_spread_evenly(void **state)
 	assert_false(fake_is_closed(driver, 21));
 }
 
-static void a_write_in_flight_is_applied_and_the_session_moves(void **state)
+static void commit_all(struct fake_ensemble *ensemble)
+{
+	ensemble->is_slow = false;
+	fake_ensemble_pump(ensemble);
+}
+
+static void idle_connections_go_first(void **state)
+{
+	struct fake_driver *driver = fake_node(*state, A);
+
+	for (connection_id_t id = 1; id <= 4; id++)
+		fake_ensemble_connect(*state, A, id);
+	fake_create(driver, 1, "/a", "", ZK_PERSISTENT);
+	fake_create(driver, 3, "/b", "", ZK_PERSISTENT);
+	assert_int_equal(shed(driver, 50).closed_count, 2);
+	fake_ensemble_pump(*state);
+	for (connection_id_t id = 1; id <= 4; id++)
+		assert_int_equal(fake_is_closed(driver, id), id % 2 == 0);
+}
+
+static void a_write_in_flight_is_answered_and_the_session_moves(void **state)
 {
 	struct fake_ensemble *ensemble = *state;
 
@@ -73,15 +93,55 @@ static void a_write_in_flight_is_applied_and_the_session_moves(void **state)
 		session_id_t session_id = fake_ensemble_connect(ensemble, node, CLIENT);
 		const char *path = node == LEADER ? "/leader" : "/follower";
 
+		ensemble->is_slow = true;
 		fake_create(driver, CLIENT, path, "", ZK_EPHEMERAL);
 		fake_read(driver, CLIENT, ZK_OP_SYNC, "/", false);
 		assert_int_equal(shed(driver, 100).closed_count, 1);
-		fake_ensemble_pump(ensemble);
+		assert_int_equal(shed(driver, 100).movable_count, 0);
+		fake_create(driver, CLIENT, "/late", "", ZK_PERSISTENT);
+		fake_ensemble_check(ensemble);
+		commit_all(ensemble);
+		fake_expect_reply(driver, CLIENT, 1, ZK_OK);
+		fake_expect_reply(driver, CLIENT, 2, ZK_OK);
+		assert_true(fake_is_closed(driver, CLIENT));
+		assert_null(tree_find(driver->tree, bytes_of_text("/late")));
 		assert_int_equal(resume(ensemble, B, session_id), session_id);
 		assert_non_null(tree_find(fake_node(ensemble, B)->tree, bytes_of_text(path)));
 		fake_close(fake_node(ensemble, B), CLIENT);
 	}
 	fake_ensemble_check(ensemble);
+}
+
+static struct fake_driver *shed_during_a_write(struct fake_ensemble *ensemble)
+{
+	struct fake_driver *driver = fake_node(ensemble, A);
+
+	fake_ensemble_connect(ensemble, A, CLIENT);
+	ensemble->is_slow = true;
+	fake_create(driver, CLIENT, "/a", "", ZK_PERSISTENT);
+	assert_int_equal(shed(driver, 100).closed_count, 1);
+	return driver;
+}
+
+static void a_connection_stays_if_its_reply_is_late(void **state)
+{
+	struct fake_driver *driver = shed_during_a_write(*state);
+
+	fake_create(driver, CLIENT, "/b", "", ZK_PERSISTENT);
+	fake_ensemble_advance(*state, 2000);
+	commit_all(*state);
+	fake_expect_reply(driver, CLIENT, 1, ZK_OK);
+	fake_expect_reply(driver, CLIENT, 2, ZK_OK);
+	assert_false(fake_is_closed(driver, CLIENT));
+	fake_ensemble_check(*state);
+}
+
+static void a_client_may_leave_before_its_reply(void **state)
+{
+	fake_close(shed_during_a_write(*state), CLIENT);
+	fake_ensemble_advance(*state, 2000);
+	commit_all(*state);
+	fake_ensemble_check(*state);
 }
 
 static void expect_whole_timeout(struct fake_ensemble *ensemble, int node)
@@ -170,7 +230,10 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(the_share_is_exact_and_spread_evenly),
-		TEST(a_write_in_flight_is_applied_and_the_session_moves),
+		TEST(idle_connections_go_first),
+		TEST(a_write_in_flight_is_answered_and_the_session_moves),
+		TEST(a_connection_stays_if_its_reply_is_late),
+		TEST(a_client_may_leave_before_its_reply),
 		TEST(a_client_of_the_leader_has_its_whole_timeout_to_return),
 		TEST(a_client_of_a_follower_has_its_whole_timeout_to_return),
 		cmocka_unit_test_setup_teardown(a_local_session_stays_until_it_is_upgraded,
