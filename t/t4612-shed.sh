@@ -51,7 +51,7 @@ test_expect_success 'zkcli sheds without an HTTP port, and clients return to a s
 		    assert client.is_closed()
 		    assert Client(port).connect(session, password)[1] == session
 	END
-	test_grep "shed 2 of 4 connections (50%) at the request of 127.0.0.1" single/log
+	test_grep "shed 2 of 4 connections (50%) at the request of 127.0.0.1 (no login)" single/log
 EOT
 
 test_expect_success 'a client that floods the server gets the reply to each write that was applied' - <<\EOT
@@ -103,7 +103,7 @@ test_expect_success APACHE 'so is a server without the extension' '
 '
 
 test_expect_success 'over HTTP, another machine needs a login that the server can verify' - <<\EOT
-	with_admin 1 <<-\END
+	with_admin 1 <<-\END &&
 		import base64, hashlib
 		nothing, remote = '{"percentage": 0}', {"X-Forwarded-For": "10.0.0.1"}
 		assert shed(http, nothing, "a:b")[0] == 200
@@ -118,7 +118,9 @@ test_expect_success 'over HTTP, another machine needs a login that the server ca
 		assert shed(http, nothing, "a:b", **remote)[0] == 200
 		assert shed(http, nothing, Referer="http://other.example/")[0] == 403
 		assert fetch(http, "GET", "/commands/shed", Authorization="digest a:b")[0] == 405
+		assert shed(http, '{"percentage": 1}', "a:b")[0] == 200
 	END
+	test_grep "(1%) at the request of .*127.0.0.1 (digest:a);" 1/log
 EOT
 
 test_expect_success 'bodies that are long or never end do not keep the super user out' - <<\EOT

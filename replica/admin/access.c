@@ -32,18 +32,6 @@ bool admin_may_see_value(const struct admin_view *view, const struct admin_visit
 		is_named_in_acl(visitor, znode));
 }
 
-/* ---- the server ---- */
-
-bool admin_may_administer(const struct admin_view *view, const struct admin_visitor *visitor)
-{
-	const struct znode *root = tree_find(replica_tree(view->replica), bytes_of_text("/"));
-	struct auth_ids ids = auth_get_ids(&visitor->auth);
-	struct zk_acls acls = acl_list_acls(root->acls);
-
-	return (view->settings.skips_acls || auth_permits_all(view->settings.auth, &ids, &acls)) &&
-	       (visitor->sees_names || is_named_in_acl(visitor, root));
-}
-
 /* ---- names ---- */
 
 /* The znode whose path ends before the last slash in the first `size` bytes; NULL: it is missing.

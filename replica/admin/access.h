@@ -26,12 +26,6 @@ bool admin_may_see_value(const struct admin_view *view, const struct admin_visit
 			 const struct znode *znode);
 
 /*
- * Whether the visitor has all permissions on the root, as Apache demands. A visitor who may not see
- * names also needs a verified login, because the root is open by default. The server must serve.
- */
-bool admin_may_administer(const struct admin_view *view, const struct admin_visitor *visitor);
-
-/*
  * Whether the visitor could find the path by listing the znodes above it. The path need not exist.
  * The cost is nearly linear in its size.
  */

@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <string.h>
 
-#include "replica/admin/access.h"
 #include "replica/admin/commands.h"
 #include "replica/admin/json_read.h"
 #include "src/base/number.h"
@@ -39,10 +38,16 @@ const char *command_read_percentage(struct bytes body, int64_t *ret_percentage)
 
 void command_shed_connections(struct command_call *call)
 {
+	const struct admin_visitor *visitor = &call->request->visitor;
+	/* A local visitor counts only if the client port would accept it too. */
+	const struct server_asker asker = {.ids = auth_get_ids(&visitor->auth),
+					   .address = visitor->address,
+					   .is_local = visitor->sees_names};
+	struct server *server = replica_server(call->view->replica);
 	struct zk_shed_result result;
 	int64_t percentage;
 
-	if (!admin_may_administer(call->view, &call->request->visitor)) {
+	if (!server_may_shed(server, &asker)) {
 		call->status = 403;
 		call->error =
 			"Not authorized: this command needs the super user, or a user to whom "
@@ -54,7 +59,7 @@ void command_shed_connections(struct command_call *call)
 		call->status = 400;
 		return;
 	}
-	result = server_shed(replica_server(call->view->replica), (int32_t)percentage);
+	result = server_shed(server, (int32_t)percentage, &asker);
 	json_int(call->json, "connections_shed", result.closed_count);
 	json_int(call->json, "percentage_requested", percentage);
 }

@@ -55,12 +55,6 @@ void admin_print_header(struct admin_answer *answer, const char *name, const cha
 
 /* ---- where it comes from ---- */
 
-static bool is_loopback(const char *address)
-{
-	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 ||
-	       strncmp(address, "::ffff:127.", 11) == 0;
-}
-
 /* Without its port. */
 static size_t host_size(const char *host)
 {
@@ -100,7 +94,7 @@ static bool is_foreign(const struct admin_origin *origin)
 
 static bool is_local(const struct admin_origin *origin)
 {
-	return is_loopback(origin->address) && !origin->forwarded && !is_foreign(origin) &&
+	return auth_is_loopback(origin->address) && !origin->forwarded && !is_foreign(origin) &&
 	       (!origin->host || is_own_host(origin->host, origin->hostname));
 }
 
@@ -210,6 +204,8 @@ void admin_visitor_init(struct admin_visitor *visitor, const struct admin_rules 
 	*visitor = (struct admin_visitor){.is_local = is_local(origin),
 					  .is_suspect = is_suspect(origin),
 					  .has_tried = authorization && !is_foreign(origin)};
+	(void)snprintf(visitor->address, sizeof(visitor->address), "%s",
+		       origin->address); /* it fits */
 	auth_init(&visitor->auth, bytes_of_text(""));
 	if (authorization && visitor->has_tried)
 		visitor->is_known = authenticate(visitor, rules->auth, authorization);

@@ -31,6 +31,7 @@ struct admin_argument {
 /* Who sent a request. access.h says what a visitor may see. */
 struct admin_visitor {
 	struct auth auth; /* nobody's while it has not authenticated */
+	char address[48]; /* for the log; ACLs do not see it */
 	bool is_local;    /* it comes from this machine, and nothing shows that it was relayed */
 	bool is_suspect;  /* it is a browser that a page of another site may have sent here */
 	bool has_tried;   /* to authenticate */

@@ -103,20 +103,13 @@ static bool find_address(const struct auth_ids *ids, struct auth_id *ret_id)
 	return false;
 }
 
-/* The text ends where its buffer is full. */
-static struct bytes describe(struct authors *authors, const struct auth_ids *ids)
+void author_append_ids(const struct auth_rules *rules, const struct auth_ids *ids, struct buf *text)
 {
-	struct buf *text = &authors->text;
 	const char *separator = "";
 	struct auth_id id;
 
-	buf_reset(text);
-	if (find_address(ids, &id))
-		append_name(text, id.id, ' ');
-	buf_append_text(text, " ");
 	for (size_t at = 0; !text->error && auth_ids_next(ids, &at, &id);) {
-		struct bytes name =
-			bytes_size(id.id) > 0 ? name_of(authors->rules, &id) : BYTES_NULL;
+		struct bytes name = bytes_size(id.id) > 0 ? name_of(rules, &id) : BYTES_NULL;
 
 		if (bytes_is_null(name))
 			continue;
@@ -126,6 +119,19 @@ static struct bytes describe(struct authors *authors, const struct auth_ids *ids
 		append_name(text, name, bytes_equal_text(id.scheme, "x509") ? '\0' : ',');
 		separator = ",";
 	}
+}
+
+/* The text ends where its buffer is full. */
+static struct bytes describe(struct authors *authors, const struct auth_ids *ids)
+{
+	struct buf *text = &authors->text;
+	struct auth_id id;
+
+	buf_reset(text);
+	if (find_address(ids, &id))
+		append_name(text, id.id, ' ');
+	buf_append_text(text, " ");
+	author_append_ids(authors->rules, ids, text);
 	return buf_bytes(text);
 }
 

@@ -25,6 +25,10 @@ void authors_free(struct authors *authors);
 void authors_sign(struct authors *authors, const struct prep_request *request, size_t size_max,
 		  struct buf *txn);
 
+/* Append the ids as an author has them, until the buffer is full. */
+void author_append_ids(const struct auth_rules *rules, const struct auth_ids *ids,
+		       struct buf *text);
+
 /* Both parts are empty if the author is. */
 void author_split(struct bytes author, struct bytes *ret_address, struct bytes *ret_ids);
 

@@ -358,15 +358,15 @@ static enum zk_code read_handover(struct read *read)
 
 static enum zk_code read_shed(struct read *read)
 {
-	const struct server_config *config = &read->server->config;
-	struct auth_ids ids = auth_get_ids(&read->connection->auth);
-	struct zk_acls acls =
-		acl_list_acls(tree_find(read->server->tree, bytes_of_text("/"))->acls);
+	const struct connection *connection = read->connection;
+	const struct server_asker asker = {.ids = auth_get_ids(&connection->auth),
+					   .address = connection->usage.address,
+					   .is_local = auth_is_loopback(connection->usage.address)};
 	struct zk_shed_result result;
 	struct jute_reader reader;
 	int32_t percentage;
 
-	if (!config->skip_acl && !auth_permits_all(&config->auth, &ids, &acls))
+	if (!server_may_shed(read->server, &asker))
 		return ZK_NOAUTH;
 	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
 	percentage = jute_read_int(&reader);
@@ -374,7 +374,7 @@ static enum zk_code read_shed(struct read *read)
 		return ZK_MARSHALLINGERROR;
 	if (percentage < 0 || percentage > 100)
 		return ZK_BADARGUMENTS;
-	result = shed_connections(read->server, percentage, read->connection);
+	result = shed_connections(read->server, percentage, &asker, connection);
 	zk_shed_result_write(read->out, &result);
 	return ZK_OK;
 }

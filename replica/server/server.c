@@ -227,12 +227,13 @@ void server_connection_closed(struct server *server, connection_id_t id)
 	server->actions.count = 0;
 }
 
-struct zk_shed_result server_shed(struct server *server, int32_t percentage)
+struct zk_shed_result server_shed(struct server *server, int32_t percentage,
+				  const struct server_asker *asker)
 {
 	struct zk_shed_result result;
 
 	action_begin_event(server);
-	result = shed_connections(server, percentage, NULL);
+	result = shed_connections(server, percentage, asker, NULL);
 	intake_unstall(server);
 	return result;
 }

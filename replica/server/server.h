@@ -294,8 +294,20 @@ void server_connection_heard(struct server *server, connection_id_t connection);
 /* The connection ended: by its peer, an error, or a SERVER_CLOSE that has been performed. */
 void server_connection_closed(struct server *server, connection_id_t connection);
 
+struct server_asker {
+	struct auth_ids ids;
+	const char *address;
+	bool is_local;
+};
+
+/*
+ * The asker needs all permissions on the root, as Apache demands. The root is open by default, so
+ * it must also be local, be the super user, or be named in that ACL. Not an event.
+ */
+bool server_may_shed(const struct server *server, const struct server_asker *asker);
 /* Close 0 to 100 percent of the connections whose clients can move (shed.h). */
-struct zk_shed_result server_shed(struct server *server, int32_t percentage);
+struct zk_shed_result server_shed(struct server *server, int32_t percentage,
+				  const struct server_asker *asker);
 
 /* What the other side of a SASL exchange makes of a token. */
 struct server_sasl_step {

@@ -1,6 +1,7 @@
 #include "replica/server/shed.h"
 
 #include "replica/server/action.h"
+#include "replica/server/author.h"
 #include "replica/server/touch.h"
 #include "src/base/assert.h"
 
@@ -46,11 +47,40 @@ static void shed(struct server *server, struct connection *connection)
 		    server->now_ms + connection->timeout_ms / TIMEOUT_SHARE);
 }
 
+/* ---- who asks ---- */
+
+bool server_may_shed(const struct server *server, const struct server_asker *asker)
+{
+	const struct auth_rules *rules = &server->config.auth;
+	struct zk_acls acls = acl_list_acls(tree_find(server->tree, bytes_of_text("/"))->acls);
+
+	return (server->config.skip_acl || auth_permits_all(rules, &asker->ids, &acls)) &&
+	       (asker->is_local || auth_is_super(&asker->ids) ||
+		auth_is_named(rules, &asker->ids, &acls));
+}
+
+static void log_shed(struct server *server, int32_t percentage, const struct server_asker *asker,
+		     const struct zk_shed_result *result)
+{
+	struct buf names;
+
+	buf_init(&names, AUTHOR_SIZE_MAX);
+	author_append_ids(&server->config.auth, &asker->ids, &names);
+	if (names.size == 0)
+		buf_append_text(&names, "no login");
+	action_log(
+		server, LOG_LEVEL_INFO,
+		"shed %d of %d connections (%d%%) at the request of %s (%.*s); %d more can't move",
+		result->closed_count, result->movable_count, percentage, asker->address,
+		(int)names.size, (const char *)names.data, result->fixed_count);
+	buf_release(&names);
+}
+
 /* ---- the choice ---- */
 
-static bool is_counted(const struct connection *connection, const struct connection *asker)
+static bool is_counted(const struct connection *connection, const struct connection *spared)
 {
-	return connection != asker && connection->state == CONNECTION_ESTABLISHED &&
+	return connection != spared && connection->state == CONNECTION_ESTABLISHED &&
 	       !(connection->paused & PAUSE_SHED);
 }
 
@@ -70,7 +100,8 @@ static bool chooses_next(struct group *group)
 }
 
 struct zk_shed_result shed_connections(struct server *server, int32_t percentage,
-				       const struct connection *asker)
+				       const struct server_asker *asker,
+				       const struct connection *spared)
 {
 	struct zk_shed_result result = {0};
 	struct group idle = {0}, busy = {0};
@@ -79,7 +110,7 @@ struct zk_shed_result shed_connections(struct server *server, int32_t percentage
 	map_for_each (&server->connections.by_id, at) {
 		const struct connection *connection = map_item(at, struct connection, by_id);
 
-		if (!is_counted(connection, asker))
+		if (!is_counted(connection, spared))
 			continue;
 		if (can_move(server, connection))
 			(connection->queue_count == 0 ? &idle : &busy)->count++;
@@ -93,15 +124,11 @@ struct zk_shed_result shed_connections(struct server *server, int32_t percentage
 	map_for_each (&server->connections.by_id, at) {
 		struct connection *connection = map_item(at, struct connection, by_id);
 
-		if (is_counted(connection, asker) && can_move(server, connection) &&
+		if (is_counted(connection, spared) && can_move(server, connection) &&
 		    chooses_next(connection->queue_count == 0 ? &idle : &busy))
 			shed(server, connection);
 	}
 	if (percentage > 0)
-		action_log(
-			server, LOG_LEVEL_INFO,
-			"shed %d of %d connections (%d%%) at the request of %s; %d more can't move",
-			result.closed_count, result.movable_count, percentage,
-			asker ? asker->usage.address : "an HTTP client", result.fixed_count);
+		log_shed(server, percentage, asker, &result);
 	return result;
 }

@@ -20,9 +20,10 @@
  * client sends after the shed has no effect, but only a zkfsd can always tell it so.
  */
 
-/* This implements server_shed. The asker's connection stays and is not counted; it may be NULL. */
+/* This implements server_shed. The spared connection is not counted either; it may be NULL. */
 struct zk_shed_result shed_connections(struct server *server, int32_t percentage,
-				       const struct connection *asker);
+				       const struct server_asker *asker,
+				       const struct connection *spared);
 
 /* The queue is empty, or the wait is over. False: the connection stays, so end its PAUSE_SHED. */
 bool shed_finish(struct server *server, struct connection *connection);

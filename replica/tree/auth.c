@@ -92,6 +92,12 @@ struct bytes auth_ids_address(const struct auth_ids *ids)
 	return BYTES_NULL;
 }
 
+bool auth_is_loopback(const char *address)
+{
+	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 ||
+	       strncmp(address, "::ffff:127.", 11) == 0;
+}
+
 struct auth_ids auth_get_ids(const struct auth *auth)
 {
 	return (struct auth_ids){.count = auth->count,
@@ -587,6 +593,18 @@ bool auth_permits_all(const struct auth_rules *rules, const struct auth_ids *ids
 		if (!auth_permits(rules, ids, acls, perm))
 			return false;
 	return true;
+}
+
+bool auth_is_named(const struct auth_rules *rules, const struct auth_ids *ids,
+		   const struct zk_acls *acls)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_ALL) && !is_anyone(&acl) &&
+		    entry_matches(rules, ids, &acl))
+			return true;
+	return false;
 }
 
 /* ---- the fix-up of what a client asks for ---- */

@@ -64,6 +64,8 @@ struct auth_ids {
 bool auth_ids_next(const struct auth_ids *ids, size_t *at, struct auth_id *ret_id);
 /* Return the client's address, or null. Apache's servers forward it as an id too. */
 struct bytes auth_ids_address(const struct auth_ids *ids);
+/* The address is an IP address as text. */
+bool auth_is_loopback(const char *address);
 
 /* The ids of one connection, growing. */
 struct auth {
@@ -109,6 +111,9 @@ bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 /* Whether the ids have each of the five permissions, by one entry or by several. */
 bool auth_permits_all(const struct auth_rules *rules, const struct auth_ids *ids,
 		      const struct zk_acls *acls);
+/* Whether an entry other than world:anyone gives one of the ids a permission. */
+bool auth_is_named(const struct auth_rules *rules, const struct auth_ids *ids,
+		   const struct zk_acls *acls);
 bool auth_is_super(const struct auth_ids *ids);
 
 /*

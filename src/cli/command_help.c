@@ -88,7 +88,8 @@ static const char *const descriptions[][2] = {
 	{"setquota", "Limits the size of a subtree.\n" QUOTA},
 	{"shed",
 	 "Closes connections until the servers have about equally many. With a percentage,\n"
-	 "closes that share of one server's. Sessions survive. Needs all permissions on /.\n"},
+	 "closes that share of one server's. Sessions survive. Needs all permissions on /.\n"
+	 "From another machine, log in as the super user or as a user in that ACL.\n"},
 	{"stat", "Prints the versions, times and zxids of a znode.\n" WATCH},
 	{"status", "Prints the health of the ensemble and of each member, even without a quorum.\n"
 		   "Exits with 0 if healthy, 1 if degraded or unknown, and 2 if not serving.\n"

@@ -35,7 +35,9 @@ struct spread {
 static int fail_for(struct shell *shell, const char *server, int32_t code)
 {
 	if (code == ZK_NOAUTH)
-		return shell_fail(shell, "shed: you need all permissions on /");
+		return shell_fail(shell,
+				  "shed: you need all permissions on /, and must be the super "
+				  "user, be named in its ACL, or connect to localhost");
 	if (code == ZK_UNIMPLEMENTED)
 		return shell_fail(shell,
 				  "shed: %s runs Apache ZooKeeper or an older zkfsd, which can't "

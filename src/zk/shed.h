@@ -10,8 +10,8 @@
  *	request:   int percentage, from 0 to 100. With 0 the server only counts.
  *	response:  int closed | int movable | int fixed
  *
- * The client needs all permissions on the root. Other servers answer UNIMPLEMENTED, and close the
- * connection.
+ * The answer is NOAUTH unless server_may_shed allows it. Other servers answer UNIMPLEMENTED, and
+ * close the connection.
  */
 struct zk_shed_result {
 	int32_t closed_count;  /* including the busy ones, which first get their replies */

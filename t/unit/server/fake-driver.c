@@ -242,7 +242,7 @@ void fake_send_connect(struct fake_driver *driver, connection_id_t id, session_i
 
 	buf_init(&buf, SIZE_MAX);
 	zk_connect_request_write(&buf, &request);
-	fake_open(driver, id, "127.0.0.1");
+	fake_open(driver, id, driver->address ? driver->address : "127.0.0.1");
 	fake_send(driver, id, buf_bytes(&buf));
 	buf_release(&buf);
 }
@@ -408,4 +408,15 @@ void fake_expect_reply(struct fake_driver *driver, connection_id_t id, int32_t x
 bool fake_is_closed(const struct fake_driver *driver, connection_id_t id)
 {
 	return driver->connections[id].is_closed;
+}
+
+struct zk_shed_result fake_shed(struct fake_driver *driver, int32_t percentage)
+{
+	const struct server_asker asker = {
+		.ids = AUTH_IDS_NONE, .address = "::1", .is_local = true};
+	struct server *server = driver->replica ? replica_server(driver->replica) : driver->server;
+	struct zk_shed_result result = server_shed(server, percentage, &asker);
+
+	fake_perform_all(driver);
+	return result;
 }

@@ -38,7 +38,8 @@ struct fake_driver {
 	struct replica
 		*replica; /* instead of these, with perform_all: clients of a whole replica */
 	void (*perform_all)(struct fake_driver *driver);
-	bool is_slow;      /* nothing is durable until fake_commit */
+	const char *address; /* of the clients of fake_send_connect; NULL: loopback */
+	bool is_slow;        /* nothing is durable until fake_commit */
 	bool reads_only;   /* the clients that connect from now on say that it is enough for them */
 	bool is_read_only; /* the last connect response said so */
 	msec_t now_ms;
@@ -128,6 +129,9 @@ void fake_expect_event(struct fake_driver *driver, connection_id_t id, int32_t t
 		       const char *path);
 void fake_expect_nothing(struct fake_driver *driver, connection_id_t id);
 /* Whether the server has closed it. */
+/* server_shed for a local operator. */
+struct zk_shed_result fake_shed(struct fake_driver *driver, int32_t percentage);
+
 bool fake_is_closed(const struct fake_driver *driver, connection_id_t id);
 
 #endif

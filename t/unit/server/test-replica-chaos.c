@@ -152,8 +152,7 @@ static void shed(struct chaos *chaos, int64_t sid)
 
 	if (!driver->replica || !replica_is_serving(driver->replica))
 		return;
-	chaos->shed_count += (size_t)server_shed(replica_server(driver->replica), 50).closed_count;
-	fake_perform_all(driver);
+	chaos->shed_count += (size_t)fake_shed(driver, 50).closed_count;
 }
 
 static void disturb(struct chaos *chaos)

@@ -53,8 +53,7 @@ static void test_a_shed_connection_gets_its_reply_across_a_failover(void **state
 	begin(f);
 	sim_net_cut(&f->cluster.net, f->leader, f->home);
 	fake_create(f->driver, CLIENT, "/a", "", ZK_PERSISTENT);
-	assert_int_equal(server_shed(replica_server(f->driver->replica), 100).closed_count, 1);
-	fake_perform_all(f->driver);
+	assert_int_equal(fake_shed(f->driver, 100).closed_count, 1);
 	sim_host_crash(sim_ensemble_host(&f->cluster, f->leader), true);
 	cluster_run(&f->cluster, CLUSTER_SILENCE_MS + 400);
 	fake_expect_reply(f->driver, CLIENT, 1, ZK_OK);

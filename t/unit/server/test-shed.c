@@ -17,14 +17,6 @@ static int setup_with_local_sessions(void **state)
 	return 0;
 }
 
-static struct zk_shed_result shed(struct fake_driver *driver, int32_t percentage)
-{
-	struct zk_shed_result result = server_shed(driver->server, percentage);
-
-	fake_perform_all(driver);
-	return result;
-}
-
 static void send_shed(struct fake_driver *driver, int32_t percentage)
 {
 	struct buf record = fake_record();
@@ -53,14 +45,14 @@ static void the_share_is_exact_and_spread_evenly(void **state)
 	for (connection_id_t id = 1; id <= 20; id++)
 		fake_ensemble_connect(*state, A, id);
 	fake_open(driver, 21, "127.0.0.1");
-	assert_int_equal(shed(driver, 0).closed_count, 0);
-	result = shed(driver, 25);
+	assert_int_equal(fake_shed(driver, 0).closed_count, 0);
+	result = fake_shed(driver, 25);
 	assert_int_equal(result.closed_count, 5);
 	assert_int_equal(result.movable_count, 20);
 	assert_int_equal(result.fixed_count, 0);
 	for (connection_id_t id = 1; id <= 20; id++)
 		assert_int_equal(fake_is_closed(driver, id), id % 4 == 2);
-	assert_int_equal(shed(driver, 100).closed_count, 15);
+	assert_int_equal(fake_shed(driver, 100).closed_count, 15);
 	assert_false(fake_is_closed(driver, 21));
 }
 
@@ -78,7 +70,7 @@ static void idle_connections_go_first(void **state)
 		fake_ensemble_connect(*state, A, id);
 	fake_create(driver, 1, "/a", "", ZK_PERSISTENT);
 	fake_create(driver, 3, "/b", "", ZK_PERSISTENT);
-	assert_int_equal(shed(driver, 50).closed_count, 2);
+	assert_int_equal(fake_shed(driver, 50).closed_count, 2);
 	fake_ensemble_pump(*state);
 	for (connection_id_t id = 1; id <= 4; id++)
 		assert_int_equal(fake_is_closed(driver, id), id % 2 == 0);
@@ -96,8 +88,8 @@ static void a_write_in_flight_is_answered_and_the_session_moves(void **state)
 		ensemble->is_slow = true;
 		fake_create(driver, CLIENT, path, "", ZK_EPHEMERAL);
 		fake_read(driver, CLIENT, ZK_OP_SYNC, "/", false);
-		assert_int_equal(shed(driver, 100).closed_count, 1);
-		assert_int_equal(shed(driver, 100).movable_count, 0);
+		assert_int_equal(fake_shed(driver, 100).closed_count, 1);
+		assert_int_equal(fake_shed(driver, 100).movable_count, 0);
 		fake_create(driver, CLIENT, "/late", "", ZK_PERSISTENT);
 		fake_ensemble_check(ensemble);
 		commit_all(ensemble);
@@ -119,7 +111,7 @@ static struct fake_driver *shed_during_a_write(struct fake_ensemble *ensemble)
 	fake_ensemble_connect(ensemble, A, CLIENT);
 	ensemble->is_slow = true;
 	fake_create(driver, CLIENT, "/a", "", ZK_PERSISTENT);
-	assert_int_equal(shed(driver, 100).closed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).closed_count, 1);
 	return driver;
 }
 
@@ -153,7 +145,7 @@ static void expect_whole_timeout(struct fake_ensemble *ensemble, int node)
 	assert_true(server_get_connection_stats(driver->server, CLIENT, &stats));
 	fake_ensemble_ping(ensemble);
 	fake_ensemble_advance(ensemble, stats.timeout_ms - 1);
-	assert_int_equal(shed(driver, 100).closed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).closed_count, 1);
 	fake_ensemble_ping(ensemble);
 	fake_ensemble_advance(ensemble, stats.timeout_ms - 1);
 	assert_int_equal(resume(ensemble, B, session_id), session_id);
@@ -174,12 +166,12 @@ static void a_local_session_stays_until_it_is_upgraded(void **state)
 	struct fake_driver *driver = fake_node(*state, A);
 
 	fake_ensemble_connect(*state, A, CLIENT);
-	assert_int_equal(shed(driver, 100).fixed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).fixed_count, 1);
 	fake_create(driver, CLIENT, "/e", "", ZK_EPHEMERAL);
-	assert_int_equal(shed(driver, 100).fixed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).fixed_count, 1);
 	assert_false(fake_is_closed(driver, CLIENT));
 	fake_ensemble_pump(*state);
-	assert_int_equal(shed(driver, 100).closed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).closed_count, 1);
 }
 
 static void the_mount_of_the_node_stays(void **state)
@@ -188,7 +180,7 @@ static void the_mount_of_the_node_stays(void **state)
 
 	fake_ensemble_connect(*state, A, CLIENT);
 	server_connection_is_own(driver->server, CLIENT);
-	assert_int_equal(shed(driver, 100).fixed_count, 1);
+	assert_int_equal(fake_shed(driver, 100).fixed_count, 1);
 	assert_false(fake_is_closed(driver, CLIENT));
 }
 
@@ -223,6 +215,34 @@ static void a_wrong_request_closes_nothing(void **state)
 	assert_false(fake_is_closed(driver, CLIENT));
 }
 
+static void another_machine_must_be_named_in_the_acl(void **state)
+{
+	struct fake_driver *driver = fake_node(*state, A);
+	const struct zk_acl entries[] = {
+		{ZK_PERM_ALL, bytes_of_text("world"), bytes_of_text("anyone")},
+		{ZK_PERM_ALL, bytes_of_text("ip"), bytes_of_text("10.0.0.1")},
+	};
+	struct buf record = fake_record();
+
+	driver->address = "10.0.0.1";
+	fake_ensemble_connect(*state, A, ASKER);
+	fake_ensemble_connect(*state, A, CLIENT);
+	send_shed(driver, 100);
+	assert_int_equal(fake_take_code(driver, ASKER), ZK_NOAUTH);
+	assert_false(fake_is_closed(driver, CLIENT));
+	jute_write_buffer(&record, bytes_of_text("/"));
+	jute_write_int(&record, 2);
+	zk_acl_write(&record, &entries[0]);
+	zk_acl_write(&record, &entries[1]);
+	jute_write_int(&record, -1);
+	fake_request(driver, CLIENT, ZK_OP_SET_ACL, &record);
+	buf_release(&record);
+	fake_ensemble_pump(*state);
+	send_shed(driver, 100);
+	assert_int_equal(fake_take_code(driver, ASKER), ZK_OK);
+	assert_true(fake_is_closed(driver, CLIENT));
+}
+
 #define TEST(name)                                                                                 \
 	cmocka_unit_test_setup_teardown(name, fake_ensemble_setup, fake_ensemble_teardown)
 
@@ -241,6 +261,7 @@ int main(void)
 		TEST(the_mount_of_the_node_stays),
 		TEST(a_request_spares_its_own_connection),
 		TEST(a_wrong_request_closes_nothing),
+		TEST(another_machine_must_be_named_in_the_acl),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
