@@ -93,6 +93,7 @@ test_expect_success 'mistakes are explained' '
 	test_fails_with "101 is not a percentage" cli 1 shed 101 &&
 	test_fails_with "half is not a percentage" cli 1 shed half &&
 	test_fails_with "a percentage is for one server" cli "1 2" shed 50 &&
+	test_fails_with "is listed twice in -server" cli "1 1 2" shed &&
 	test_fails_with "give a percentage, or list all servers" cli 1 shed
 '
 
@@ -179,6 +180,27 @@ test_expect_success 'it stops if clients do not come back' - <<\EOT
 		done = subprocess.run(["zkcli", "-q", "-server", args[0], "shed"], capture_output=True)
 		assert done.returncode == 1 and b"4 clients have not returned" in done.stderr, done
 		assert b"had 6 connections, and has 2." in done.stdout, done
+	END
+EOT
+
+test_expect_success 'but one client that leaves does not stop it' - <<\EOT
+	all_are_connected 0 &&
+	raw "$(cat 1/port)" "$(address_of $members | paste -s -d ,)" "$(cat 2/port)" "$(cat 3/port)" <<-\END
+		import subprocess, threading
+		# The first round sheds six. One leaves, and the others crowd member 2.
+		targets = [None] + [int(args[1])] * 5 + [int(args[2])] * 9
+
+		def move(client, session, password):
+		    while client.is_closed() and (target := targets.pop(0)):
+		        client = Client(target, None)
+		        client.connect(session, password, 30000)
+
+		for client in [Client(port, None) for _ in range(9)]:
+		    threading.Thread(target=move, args=(client, *client.connect(timeout_ms=30000)[1:]),
+		                     daemon=True).start()
+		done = subprocess.run(["zkcli", "-q", "-server", args[0], "shed"], capture_output=True)
+		assert done.returncode == 0 and not done.stderr, done
+		assert b"had 0 connections, and has 2." in done.stdout, done
 	END
 EOT
 
@@ -290,11 +312,24 @@ test_expect_success 'a member without a quorum sheds nothing, and zkcli does not
 	END
 EOT
 
-test_expect_success APACHE,FUSE 'a writer also survives a move to Apache, which recalls no replies' - <<\EOT
+test_expect_success 'zkcli counts the local sessions, which cannot move' - <<\EOT
 	for number in $(seq $MOUNT_COUNT)
 	do
-		kill_mount m$number && unmount m$number || return 1
+		! is_mounted m$number || { kill_mount m$number && unmount m$number; } || return 1
 	done &&
+	make_watched 2 localSessionsEnabled=true &&
+	start_member zkfsd $members &&
+	raw "$(cat 1/port)" "$(address_of $members | paste -s -d ,)" <<-\END
+		import subprocess
+		clients = [Client(port) for _ in range(3)]
+		for client in clients:
+		    client.connect()
+		said = subprocess.check_output(["zkcli", "-q", "-server", args[0], "shed"], text=True)
+		assert f"{port} had 0 connections, and has 0. Another 3 can't move." in said, said
+	END
+EOT
+
+test_expect_success APACHE,FUSE 'a writer also survives a move to Apache, which recalls no replies' - <<\EOT
 	make_watched 3 maxSessionTimeout=60000 "4lw.commands.whitelist=*" &&
 	echo admin.enableServer=true >>1/zoo.cfg &&
 	launch_member apache 1 &&

@@ -22,14 +22,22 @@ enum {
 	TOLERANCE_SHARE = 10,
 	/* Java's client waits up to two seconds before it reconnects. */
 	RETURN_WAIT_MS = 3000,
+	/* The wait is shorter if the missing clients are so few that they may have just left. */
+	FEW_WAIT_MS = 1000,
 	RETURN_POLL_MS = 50,
 };
 
 /* The movable connections of each server, in the order of members_get. */
 struct spread {
 	int64_t counts[1 + ZK_SERVERS_MAX];
+	int32_t fixed_counts[1 + ZK_SERVERS_MAX]; /* the others */
 	size_t server_count;
 	int64_t total;
+};
+
+struct round {
+	int64_t closed_count;
+	int64_t missing_count; /* The servers together have so many fewer than before. */
 };
 
 static int fail_for(struct shell *shell, const char *server, int32_t code)
@@ -70,6 +78,11 @@ static int ask(struct shell *shell, struct session *session, int64_t percentage,
 	return status;
 }
 
+static const char *plural(int64_t count)
+{
+	return count == 1 ? "" : "s";
+}
+
 /* ---- one server ---- */
 
 static int shed_share(struct shell *shell, int64_t percentage)
@@ -78,8 +91,8 @@ static int shed_share(struct shell *shell, int64_t percentage)
 
 	if (ask(shell, shell->session, percentage, &result) != SHELL_OK)
 		return SHELL_FAILED;
-	buf_printf(&shell->out, "Closed %d of %d connections to %s.\n", result.closed_count,
-		   result.movable_count, members_current(shell));
+	buf_printf(&shell->out, "Closed %d of %d connection%s to %s.\n", result.closed_count,
+		   result.movable_count, plural(result.movable_count), members_current(shell));
 	if (result.fixed_count > 0)
 		buf_printf(&shell->out, "Another %d can't move.\n", result.fixed_count);
 	shell_print(shell);
@@ -87,6 +100,25 @@ static int shed_share(struct shell *shell, int64_t percentage)
 }
 
 /* ---- all servers ---- */
+
+static bool lists_each_server_once(struct shell *shell)
+{
+	const struct zk_servers *list = client_servers(session_client(shell->session));
+
+	for (size_t i = 0; i < list->count; i++) {
+		const struct zk_server *server = &list->servers[i];
+
+		for (size_t j = 0; j < i; j++) {
+			if (server->port != list->servers[j].port ||
+			    strcmp(server->host, list->servers[j].host) != 0)
+				continue;
+			(void)shell_fail(shell, "shed: port %u of %s is listed twice in -server",
+					 server->port, server->host);
+			return false;
+		}
+	}
+	return true;
+}
 
 static bool count_connections(struct shell *shell, struct spread *ret_spread)
 {
@@ -99,6 +131,7 @@ static bool count_connections(struct shell *shell, struct spread *ret_spread)
 	while ((session = members_get(shell, spread.server_count))) {
 		if (ask(shell, session, 0, &result) != SHELL_OK)
 			return false;
+		spread.fixed_counts[spread.server_count] = result.fixed_count;
 		spread.counts[spread.server_count++] = result.movable_count;
 		spread.total += result.movable_count;
 	}
@@ -131,61 +164,79 @@ static bool is_even(const struct spread *spread)
 	return spread->counts[find_fullest(spread)] <= mean + mean / TOLERANCE_SHARE;
 }
 
-static bool shed_excess(struct shell *shell, const struct spread *spread)
+static bool shed_excess(struct shell *shell, const struct spread *spread, struct round *ret_round)
 {
 	size_t fullest = find_fullest(spread);
 	int64_t count = spread->counts[fullest], excess = count - mean_of(spread);
-	struct zk_shed_result result;
+	struct zk_shed_result result = {0};
 
-	return ask(shell, members_get(shell, fullest), (excess * 100 + count / 2) / count,
-		   &result) == SHELL_OK;
+	if (ask(shell, members_get(shell, fullest), (excess * 100 + count / 2) / count, &result) !=
+	    SHELL_OK)
+		return false;
+	*ret_round = (struct round){.closed_count = result.closed_count};
+	return true;
 }
 
-/* Waits until as many clients are connected as before. Some may have left for good. */
-static bool await_return(struct shell *shell, struct spread *spread)
+/* Other clients come and go meanwhile, so a few missing ones mean nothing. */
+static bool has_lost_clients(const struct round *round)
 {
-	msec_t end_ms = loop_now_ms(&shell->loop) + RETURN_WAIT_MS;
+	return round->missing_count > (round->closed_count + 1) / 2;
+}
+
+static bool await_return(struct shell *shell, struct spread *spread, struct round *round)
+{
+	msec_t begin_ms = loop_now_ms(&shell->loop);
 	int64_t total = spread->total;
 
 	do {
 		session_pause(shell->session, RETURN_POLL_MS);
 		if (!count_connections(shell, spread))
 			return false;
-	} while (spread->total < total && loop_now_ms(&shell->loop) < end_ms);
+		round->missing_count = total - spread->total;
+	} while (round->missing_count > 0 &&
+		 loop_now_ms(&shell->loop) - begin_ms <
+			 (has_lost_clients(round) ? RETURN_WAIT_MS : FEW_WAIT_MS));
 	return true;
 }
 
 static void print_spread(struct shell *shell, const struct spread *first, const struct spread *last)
 {
-	for (size_t i = 0; i < last->server_count; i++)
-		buf_printf(&shell->out, "%s had %lld connections, and has %lld.\n",
+	for (size_t i = 0; i < last->server_count; i++) {
+		buf_printf(&shell->out, "%s had %lld connection%s, and has %lld.",
 			   client_server(session_client(members_get(shell, i))),
-			   (long long)first->counts[i], (long long)last->counts[i]);
+			   (long long)first->counts[i], plural(first->counts[i]),
+			   (long long)last->counts[i]);
+		if (last->fixed_counts[i] > 0)
+			buf_printf(&shell->out, " Another %d can't move.", last->fixed_counts[i]);
+		buf_append_text(&shell->out, "\n");
+	}
 	shell_print(shell);
 }
 
 static int spread_clients(struct shell *shell)
 {
 	struct spread first, last;
+	struct round round = {0};
 
-	if (!count_connections(shell, &first))
+	if (!lists_each_server_once(shell) || !count_connections(shell, &first))
 		return SHELL_FAILED;
 	last = first;
 	for (size_t left = ROUNDS_PER_SERVER * first.server_count; left > 0 && !is_even(&last);
 	     left--) {
 		struct spread before = last;
 
-		if (!shed_excess(shell, &before) || !await_return(shell, &last))
+		if (!shed_excess(shell, &before, &round) || !await_return(shell, &last, &round))
 			return SHELL_FAILED;
-		if (last.total < before.total)
-			break; /* clients are not coming back, so no more are disturbed */
+		if (has_lost_clients(&round))
+			break; /* no more are disturbed */
 		if (memcmp(last.counts, before.counts, sizeof(last.counts)) == 0)
 			break; /* these clients know no other server */
 	}
 	print_spread(shell, &first, &last);
-	if (last.total < first.total)
-		(void)shell_fail(shell, "shed: %lld clients have not returned to these servers",
-				 (long long)(first.total - last.total));
+	if (has_lost_clients(&round))
+		(void)shell_fail(shell, "shed: %lld %s not returned to these servers",
+				 (long long)round.missing_count,
+				 round.missing_count == 1 ? "client has" : "clients have");
 	if (!is_even(&last))
 		return shell_fail(shell, "shed: the spread is still uneven; check that the clients "
 					 "know all servers, and try again");
