@@ -105,7 +105,11 @@ test_expect_success 'Prometheus gets the names and quantiles of 3.10, and the ol
 	done &&
 	test_grep "^op_count_create_total 5.0$" metrics &&
 	test_grep "^readlatency{quantile=\"0.95\",} [0-9]" metrics &&
-	test_grep "^limit_refusals_total{key=" metrics &&
+	sed -n "s/^# TYPE \(.*\)_total counter$/\1/p" metrics | grep -vFx -f names | sort >others &&
+	test_equal "op_count process_cpu_seconds" "$(paste -s -d " " others)" &&
+	test_equal "" "$(grep -E "^(op_count|ttl_node)_" metrics | grep -v "_total ")" &&
+	test_grep "^ttl_node_created_count_total [1-9]" metrics &&
+	test_grep "^limit_refusals{key=" metrics &&
 	test_equal "" "$(sed "/^#/!s/ [^ ]*$//" metrics | sort | uniq -d)"
 EOT
 

@@ -125,6 +125,13 @@ static void visit_rest(const struct monitor *monitor, const struct visit *visit)
 	gauge(visit, "client_descriptors_limit", (int64_t)monitor->client_descriptor_count_max);
 }
 
+static enum monitor_kind kind_of(enum metric_counter counter)
+{
+	if (counter >= METRIC_FIRST_NEW)
+		return MONITOR_NEW_COUNTER;
+	return counter >= METRIC_FIRST_OWN ? MONITOR_OWN_COUNTER : MONITOR_COUNTER;
+}
+
 static void visit_counters(const struct monitor *monitor, const struct visit *visit)
 {
 	for (int i = 0; i < METRIC_COUNTER_COUNT; i++) {
@@ -135,7 +142,7 @@ static void visit_counters(const struct monitor *monitor, const struct visit *vi
 		else if (i == METRIC_INSECURE_VISITS)
 			value = monitor->insecure_visit_count;
 		if (metric_counter_name(i))
-			visit->visitor->number(visit->data, metric_counter_name(i), MONITOR_COUNTER,
+			visit->visitor->number(visit->data, metric_counter_name(i), kind_of(i),
 					       (int64_t)value);
 	}
 }
@@ -146,11 +153,11 @@ static void keyed_counter(const struct visit *visit, const char *set, const char
 	char name[64];
 
 	if (visit->visitor->keyed) {
-		visit->visitor->keyed(visit->data, set, MONITOR_COUNTER, key, (int64_t)count);
+		visit->visitor->keyed(visit->data, set, MONITOR_OWN_COUNTER, key, (int64_t)count);
 		return;
 	}
 	(void)snprintf(name, sizeof(name), "%s_%s", key, set); /* it fits */
-	visit->visitor->number(visit->data, name, MONITOR_COUNTER, (int64_t)count);
+	visit->visitor->number(visit->data, name, MONITOR_OWN_COUNTER, (int64_t)count);
 }
 
 static void visit_keyed_counters(const struct monitor *monitor, const struct visit *visit)

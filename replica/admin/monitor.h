@@ -114,7 +114,13 @@ struct monitor_summary {
 	const struct summary *summary;
 };
 
-enum monitor_kind { MONITOR_GAUGE, MONITOR_COUNTER };
+/* Since 3.10, Apache gives Prometheus its counters with the suffix _total. */
+enum monitor_kind {
+	MONITOR_GAUGE,
+	MONITOR_COUNTER,     /* Apache had it before, so Prometheus gets both names. */
+	MONITOR_NEW_COUNTER, /* It is new in 3.10, and has only the name with the suffix. */
+	MONITOR_OWN_COUNTER, /* Apache does not have it, and it has no suffix. */
+};
 
 struct monitor_visitor {
 	void (*number)(void *data, const char *name, enum monitor_kind kind, int64_t value);

@@ -116,7 +116,7 @@ static void write_summary(void *data, const struct monitor_summary *summary)
 static void write_sample(struct output *output, const char *name, enum monitor_kind kind,
 			 const char *key, int64_t value)
 {
-	if (!begin_once(output, name, kind == MONITOR_COUNTER ? "counter" : "gauge"))
+	if (!begin_once(output, name, kind == MONITOR_GAUGE ? "gauge" : "counter"))
 		return;
 	buf_append_text(output->text, name);
 	write_labels(output->text, key, NULL);
@@ -128,11 +128,12 @@ static void write_keyed(void *data, const char *name, enum monitor_kind kind, co
 			int64_t value)
 {
 	struct output *output = data;
+	bool has_suffix = bytes_ends_with(bytes_of_text(name), bytes_of_text("_total"));
 	char total[NAME_SIZE];
 
-	write_sample(output, name, kind, key, value);
-	if (kind != MONITOR_COUNTER ||
-	    bytes_ends_with(bytes_of_text(name), bytes_of_text("_total")))
+	if (kind != MONITOR_NEW_COUNTER || has_suffix)
+		write_sample(output, name, kind, key, value);
+	if (kind == MONITOR_GAUGE || kind == MONITOR_OWN_COUNTER || has_suffix)
 		return;
 	(void)snprintf(total, sizeof(total), "%s_total", name); /* it fits */
 	write_sample(output->totals, total, kind, key, value);

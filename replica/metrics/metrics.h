@@ -90,7 +90,11 @@ enum metric_counter {
 	METRIC_OP_SET_WATCHES,
 	METRIC_OP_SYNC,
 	METRIC_OP_WHO_AM_I,
-	METRIC_COUNTER_COUNT
+	METRIC_COUNTER_COUNT,
+
+	/* The order is: Apache's older counters, our own, and those that are new in Apache 3.10. */
+	METRIC_FIRST_OWN = METRIC_CLOSED_FOR_MEMORY,
+	METRIC_FIRST_NEW = METRIC_TTL_CREATED,
 };
 
 /* A failover has one of these outcomes for each connection. zkfsd(8) explains them. */

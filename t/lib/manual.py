@@ -160,6 +160,7 @@ def check_references():
 def check_metrics(answer):
     exported = set(re.findall(r"^# TYPE (\S+)", Path(answer).read_text(), re.M))
     exported -= {name + "_total" for name in exported}
+    exported = {re.sub(r"^(ttl_node_.*)_total$", r"\1", name) for name in exported}
     compare("metrics", names(section("zkfsd-http.7", "METRICS")),
             {re.sub(r"^op_count_(?!total).*", "op_count_*", name) for name in exported})
 

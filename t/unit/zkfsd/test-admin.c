@@ -333,15 +333,18 @@ static void monitoring_gets_the_same_values_in_each_form(void **state)
 	metrics_free(metrics);
 }
 
-static void counters_have_their_old_names_and_those_with_total(void **state)
+static void only_the_older_counters_of_apache_have_two_names(void **state)
 {
 	struct metrics *metrics = metrics_new();
 	const struct monitor monitor = {.metrics = metrics};
 	const struct admin_request request = {.arguments = {{"name[]", "looking_count"},
 							    {"name[]", "looking_count_total"},
 							    {"name[]", "op_count_total"},
-							    {"name[]", "op_count_total_total"}},
-					      .argument_count = 4};
+							    {"name[]", "op_count_total_total"},
+							    {"name[]", "op_count_ping"},
+							    {"name[]", "failovers_total"},
+							    {"name[]", "limit_refusals_total"}},
+					      .argument_count = 7};
 	struct buf buf;
 
 	metrics_count(metrics, METRIC_LOOKING, 3);
@@ -438,7 +441,7 @@ int main(void)
 		cmocka_unit_test(others_see_how_the_server_is_and_super_all),
 		cmocka_unit_test(every_command_is_found_by_all_its_names),
 		cmocka_unit_test(monitoring_gets_the_same_values_in_each_form),
-		cmocka_unit_test(counters_have_their_old_names_and_those_with_total),
+		cmocka_unit_test(only_the_older_counters_of_apache_have_two_names),
 		cmocka_unit_test(a_percentage_is_read_from_any_json),
 		cmocka_unit_test(a_wrong_body_is_explained),
 	};
