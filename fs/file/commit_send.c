@@ -292,7 +292,11 @@ static void get_newest(struct handle *handle)
 	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
 }
 
-/* Older servers give a znode the version -1, which means "any version" in a request. */
+/*
+ * Older servers give a znode the version -1, which means "any version" in a request. Reading the
+ * znode again narrows the window, but does not close it: the set that follows is unconditional, and
+ * overwrites a write that comes between the two.
+ */
 static bool can_send_base_version(const struct handle *handle)
 {
 	return !base_has_moved(handle) && handle->content.base->version != -1;
