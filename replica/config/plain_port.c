@@ -16,7 +16,7 @@ static void take(struct config *config, const char *host, int port)
 	config->client_port_address = mem_strdup(host);
 }
 
-/* False if there is no note for this server. clientPort wins over the note, unless it is outdated. */
+/* Returns whether a note overrides the line. The key wins over a note, except over "closed". */
 static bool take_note(struct config *config)
 {
 	struct noted_port note = port_notes_get(&config->port_notes, PORT_PLAIN, config->myid);
