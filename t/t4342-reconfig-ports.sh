@@ -79,7 +79,10 @@ stays_tls_only () {
 }
 
 test_expect_success 'a TLS-only server ignores a plain port, also after a restart' '
-	stays_tls_only
+	stays_tls_only &&
+	ask 1 -members "$(line_of 1),$(line_of 2),$(line_of 3),$(bare 4)" &&
+	has_stored 4 "$(bare 4)" &&
+	! grep "client port: closed" 4/zoo.cfg.dynamic.*
 '
 
 test_expect_success 'a server keeps a plain port that is only in its line, beside a secure one' '

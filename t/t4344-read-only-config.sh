@@ -209,6 +209,14 @@ test_expect_success OPENSSL 'a removed server keeps its TLS port despite its out
 	! four_letter $other ruok
 EOT
 
+test_expect_success OPENSSL 'clientPort gives way to the TLS port of a note' - <<\EOT
+	stop 2 && sed -i '/^# server 2 keeps its plain/d' "$(newest_in /mnt/2)" &&
+	sed -i '/^server.2=/s/;.*//' 2/zoo.cfg &&
+	launch_member zkfsd 2 &&
+	wait_for 30 "tls_word $plain ruok server" &&
+	test_grep "a reconfig has made it the TLS port" 2/log
+EOT
+
 test_expect_success OPENSSL 'a TLS-only zoo.cfg opens a TLS port that a reconfig has closed' - <<\EOT
 	stop 1 &&
 	sed -i '/^# server 1 keeps/d' "$(newest_in /mnt/1)" &&

@@ -63,6 +63,7 @@ test_expect_success RELEASED 'a member of release 1.2.0 prevents a TLS port, eve
 	test_fails_with 'a server line with a TLS port; upgrade it first' give 1 $plain $secure &&
 	stop_member 2 &&
 	test_fails_with 'server 2 runs zkfs 1.2.0' give 1 $plain $secure &&
+	test_fails_with 'the version of server.2 is unknown' give 1 $plain $secure &&
 	start_member zkfsd 2
 EOT
 

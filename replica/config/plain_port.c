@@ -52,7 +52,12 @@ static void ignore_line(struct config *config, const struct quorum_server *self)
 			config, &place,
 			"this server keeps port %d, regardless of the line that a reconfig gave it",
 			config->client_port);
-	else if (self->client_host && !config->is_plain_port_closed)
+	else if (self->client_host && config->is_plain_port_closed)
+		config_warn(config, &place,
+			    "port %d of this server's line stays closed until you remove the first "
+			    "line of %s",
+			    self->client_port, config->dynamic_config_file);
+	else if (self->client_host)
 		config_warn(
 			config, &place,
 			"is not set, so this server stays TLS-only and ignores port %d of its line",
@@ -95,6 +100,12 @@ int plain_port_choose(struct config *config, const struct quorum_server *self)
 		error = take_line(config, self);
 	if (error < 0)
 		return error;
+	if (config->has_members_in_data_dir && config->is_secure_port_of_line &&
+	    config->client_port == config->secure_client_port && !config->is_client_port_of_line) {
+		config_warn_of(config, "clientPort",
+			       "is ignored, because a reconfig has made it the TLS port");
+		config->client_port = -1;
+	}
 	if (config->client_port < 0)
 		config->is_plain_port_fixed = true;
 	if (config->client_port < 0 && config->client_port_address && !is_stored)

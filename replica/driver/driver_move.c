@@ -206,7 +206,7 @@ void driver_begin_moves(struct driver *driver)
 	struct driver_ports *ports = driver->ports;
 
 	ports->plain.was_in_line = config->is_client_port_of_line || config->is_plain_port_closed ||
-				   driver->self->client_host;
+				   (driver->self->client_host && config->client_port >= 0);
 	ports->secure.was_in_line = config->is_secure_port_of_line || config->is_secure_port_closed;
 	if (config->is_client_line_ignored && !config->is_plain_port_fixed &&
 	    driver->self->client_host)

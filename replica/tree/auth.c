@@ -534,7 +534,7 @@ bool auth_is_super(const struct auth_ids *ids)
  * ids are therefore looked up in a map, and only the few others are compared with each entry.
  */
 static bool any_entry_matches(const struct auth_rules *rules, const struct auth_ids *ids,
-			      const struct zk_acls *acls, int32_t perms)
+			      const struct zk_acls *acls, int32_t perms, bool skips_anyone)
 {
 	struct map_entry *entries = mem_alloc((size_t)ids->count * sizeof(*entries));
 	struct auth_ids others = {0};
@@ -558,7 +558,7 @@ static bool any_entry_matches(const struct auth_rules *rules, const struct auth_
 	}
 	others.encoded = buf_bytes(&encoded);
 	for (size_t at = 0; !matches && zk_acls_next(acls, &at, &acl);)
-		if ((acl.perms & perms) != 0)
+		if ((acl.perms & perms) != 0 && !(skips_anyone && is_anyone(&acl)))
 			matches = bytes_equal_text(acl.scheme, "digest")
 					  ? find_provider(rules, acl.scheme) &&
 						    !bytes_is_null(acl.id) &&
@@ -579,7 +579,7 @@ bool auth_permits(const struct auth_rules *rules, const struct auth_ids *ids,
 	if (acls->count <= 0 || zk_acls_are_open(acls))
 		return true;
 	if (acls->count > FEW && ids->count > FEW)
-		return any_entry_matches(rules, ids, acls, perms) || auth_is_super(ids);
+		return any_entry_matches(rules, ids, acls, perms, false) || auth_is_super(ids);
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
 		if ((acl.perms & perms) != 0 && entry_matches(rules, ids, &acl))
 			return true;
@@ -598,13 +598,7 @@ bool auth_permits_all(const struct auth_rules *rules, const struct auth_ids *ids
 bool auth_is_named(const struct auth_rules *rules, const struct auth_ids *ids,
 		   const struct zk_acls *acls)
 {
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
-		if ((acl.perms & ZK_PERM_ALL) && !is_anyone(&acl) &&
-		    entry_matches(rules, ids, &acl))
-			return true;
-	return false;
+	return any_entry_matches(rules, ids, acls, ZK_PERM_ALL, true);
 }
 
 /* ---- the fix-up of what a client asks for ---- */

@@ -32,54 +32,77 @@ static char *cut_host(char **text)
 	return host ? host : before_colon;
 }
 
-/* The caller frees the result. It is NULL unless an old Apache server answers. */
-static char *ask_old_version(const char *host, uint16_t port)
+static void on_answer(int error, const struct error *why, void *data)
+{
+	*(bool *)data = true; /* without an answer, the buffer has no version */
+}
+
+/* Returns what follows the title in the answer to srvr, or NULL. The caller frees it. */
+static char *ask_version(struct shell *shell, const char *host, uint16_t port)
 {
 	const struct word_request request = {
 		.host = host, .port = port, .word = "srvr", .timeout_ms = TIMEOUT_MS};
 	char *text, *version = NULL;
+	bool is_done = false;
 	struct buf answer;
-	struct error why;
 
 	buf_init(&answer, ANSWER_SIZE_MAX);
-	(void)word_ask_and_wait(&request, &answer, &why); /* without an answer nothing is known */
+	loop_catch_up(&shell->loop);
+	(void)word_ask(&shell->loop, &request, &answer, on_answer, &is_done); /* it ends itself */
+	while (!is_done)
+		loop_turn(&shell->loop, true);
 	text = bytes_dup(buf_bytes(&answer));
-	buf_release(&answer);
-	if (text && text_begins_with(text, VERSION_TITLE "3.") && !strstr(text, "-zkfs-")) {
-		const char *number = text + strlen(VERSION_TITLE);
-
-		if (strtol(number + strlen("3."), NULL, 10) < 10)
-			version = mem_printf("%.*s", (int)strspn(number, "0123456789."), number);
-	}
+	if (text && text_begins_with(text, VERSION_TITLE))
+		version = mem_strdup(text + strlen(VERSION_TITLE));
 	free(text);
+	buf_release(&answer);
 	return version;
 }
 
-/* server.ID=HOST:PORT:PORT:ROLE;HOST:PORT, as a leader writes it. */
+/* The value of a line is HOST:PORT:PORT:ROLE[;HOST:PORT], as a leader writes it. */
+static char *ask_member(struct shell *shell, char *value)
+{
+	char *peer = strsep(&value, ";");
+	const char *host;
+	int64_t port;
+
+	if (!value)
+		return NULL;
+	host = cut_host(&value);
+	if (host[strspn(host, "0.:")] == '\0')
+		host = cut_host(&peer);
+	if (!value || !number_parse(value, NUMBER_DIGITS, 1, UINT16_MAX, &port))
+		return NULL;
+	return ask_version(shell, host, (uint16_t)port);
+}
+
+static bool is_old_apache(const char *version)
+{
+	return text_begins_with(version, "3.") && !strstr(version, "-zkfs-") &&
+	       strtol(version + strlen("3."), NULL, 10) < 10;
+}
+
 static int check_member(struct shell *shell, char *line)
 {
 	const char *key = strsep(&line, "=");
-	char *peer = strsep(&line, ";");
-	const char *host;
+	int status = SHELL_OK;
 	char *version;
-	int64_t port;
-	int status;
 
-	if (!line)
+	if (!text_begins_with(key, "server."))
 		return SHELL_OK;
-	host = cut_host(&line);
-	if (host[strspn(host, "0.:")] == '\0')
-		host = cut_host(&peer);
-	if (!line || !number_parse(line, NUMBER_DIGITS, 1, UINT16_MAX, &port))
-		return SHELL_OK;
-	version = ask_old_version(host, (uint16_t)port);
+	version = ask_member(shell, line);
 	if (!version)
-		return SHELL_OK;
-	status = shell_fail(
-		shell,
-		"Arguments are not valid : %s runs Apache ZooKeeper %s, which can't read "
-		"a server line with a TLS port; upgrade it first",
-		key, version);
+		(void)shell_fail(
+			shell,
+			"warning: the version of %s is unknown; Apache ZooKeeper before 3.10 "
+			"can't read a server line with a TLS port",
+			key);
+	else if (is_old_apache(version))
+		status =
+			shell_fail(shell,
+				   "Arguments are not valid : %s runs Apache ZooKeeper %.*s, which "
+				   "can't read a server line with a TLS port; upgrade it first",
+				   key, (int)strspn(version, "0123456789."), version);
 	free(version);
 	return status;
 }

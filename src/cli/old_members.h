@@ -6,7 +6,7 @@
 /*
  * Apache ZooKeeper before 3.10 can't follow once a server line has a TLS port, and no leader knows
  * the versions of Apache's servers. So before the first such line, zkcli asks each member whose
- * line has a plain port. A member that does not answer is not known to be old.
+ * line has a plain port. It warns of those that it can't ask.
  */
 
 /* Return whether one of the lines, between commas or newlines, has a TLS port. Takes NULL. */
