@@ -143,8 +143,7 @@ static bool move(struct driver *driver, enum port_kind kind)
 			if (!port->has_failed_move)
 				log_error("node",
 					  "%s; the ensemble's configuration names that address; "
-					  "until "
-					  "it can be used, clients are served at %s",
+					  "until it can be used, clients are served at %s",
 					  why.text, driver->ports->address);
 			port->has_failed_move = true;
 			return false;

@@ -90,7 +90,7 @@ static void store(const struct config *config, const char *text)
 	struct error why;
 
 	assert_int_equal(members_parse(bytes_of_text(text), &members), 0);
-	if (dynamic_config_store(config, &members, NULL, false, &why) < 0)
+	if (dynamic_config_store(config, &members, &(struct port_notes){0}, false, &why) < 0)
 		fail_msg("%s", why.text);
 	members_release(&members);
 }
@@ -224,6 +224,7 @@ static void what_is_proposed_is_found_again(void **state)
 static void a_joiner_keeps_its_line_apart_from_the_members(void **state)
 {
 	static const char committed[] = OTHERS "version=100000000";
+	char note[] = "# server 1 keeps its plain client port: 2182 at ::1\n";
 	struct members members;
 	struct config config;
 	struct error why;
@@ -232,11 +233,9 @@ static void a_joiner_keeps_its_line_apart_from_the_members(void **state)
 	write_config(OTHERS "server.1=[::1]:3:4;2181");
 	load(&config);
 	assert_int_equal(members_parse(bytes_of_text(committed), &members), 0);
-	assert_int_equal(
-		dynamic_config_store(&config, &members,
-				     "# server 1 keeps its plain client port: 2182 at ::1\n", true,
-				     &why),
-		0);
+	assert_int_equal(dynamic_config_store(&config, &members,
+					      &(struct port_notes){.plain = note}, true, &why),
+			 0);
 	members_release(&members);
 	config_release(&config);
 	load(&config);
