@@ -188,6 +188,7 @@ test_expect_success OPENSSL 'a port that a reconfig has closed stays closed desp
 	sed -i "s/^clientPort=.*/clientPort=$plain/" 2/zoo.cfg &&
 	{ echo "secureClientPort=$secure" && tls_lines | sed 's,=.*tls/,=/mnt/tls/,'; } >>2/zoo.cfg &&
 	stop 2 && start_member zkfsd 2 &&
+	takes "$(line_of 2);127.0.0.1:$plain;127.0.0.2:$plain" "four_letter $plain ruok" &&
 	takes "$(line_of 2);0.0.0.0:$plain;0.0.0.0:$secure" "tls_word $secure ruok server" &&
 	takes "$(line_of 2);0.0.0.0:$plain" "! tls_word $secure ruok server" &&
 	takes "$(line_of 2);;0.0.0.0:$secure" "tls_word $secure ruok server && ! four_letter $plain ruok" &&
@@ -209,12 +210,19 @@ test_expect_success OPENSSL 'a removed server keeps its TLS port despite its out
 	! four_letter $other ruok
 EOT
 
-test_expect_success OPENSSL 'clientPort gives way to the TLS port of a note' - <<\EOT
-	stop 2 && sed -i '/^# server 2 keeps its plain/d' "$(newest_in /mnt/2)" &&
+test_expect_success OPENSSL 'a noted plain port replaces a clientPort that is now the TLS port' - <<\EOT
+	stop 2 && sed -i "/^# server 2 keeps its plain/s/closed/$other at 0.0.0.0/" "$(newest_in /mnt/2)" &&
 	sed -i '/^server.2=/s/;.*//' 2/zoo.cfg &&
 	launch_member zkfsd 2 &&
+	wait_for 30 "tls_word $plain ruok server && four_letter $other ruok"
+EOT
+
+test_expect_success OPENSSL 'clientPort gives way to the TLS port of a note' - <<\EOT
+	stop 2 && sed -i '/^# server 2 keeps its plain/d' "$(newest_in /mnt/2)" &&
+	launch_member zkfsd 2 &&
 	wait_for 30 "tls_word $plain ruok server" &&
-	test_grep "a reconfig has made it the TLS port" 2/log
+	test_grep "a reconfig has made it the TLS port" 2/log &&
+	takes "$(line_of 2);;0.0.0.0:$secure" "tls_word $secure ruok server && ! four_letter $plain ruok"
 EOT
 
 test_expect_success OPENSSL 'a TLS-only zoo.cfg opens a TLS port that a reconfig has closed' - <<\EOT

@@ -64,6 +64,11 @@ test_expect_success RELEASED 'a member of release 1.2.0 prevents a TLS port, eve
 	stop_member 2 &&
 	test_fails_with 'server 2 runs zkfs 1.2.0' give 1 $plain $secure &&
 	test_fails_with 'the version of server.2 is unknown' give 1 $plain $secure &&
+	cli reconfig -add "7=elsewhere.invalid:1:2:observer;$(address_of 3)" &&
+	test_fails_with 'the version of server.7 is unknown' give 1 $plain $secure &&
+	cli reconfig -add "7=0.0.0.0:1:2:observer;0.0.0.0:$(cat 3/port)" &&
+	test_fails_with 'the version of server.7 is unknown' give 1 $plain $secure &&
+	cli reconfig -remove 7 &&
 	start_member zkfsd 2
 EOT
 
@@ -211,8 +216,9 @@ test_expect_success FUSE "a node's mount goes to the TLS ports of the other line
 	} &&
 	wait_for 60 'is_mounted mount && echo one >mount/file' &&
 	server=$(status_of mount replica_pid) &&
+	sed -n '/^server.2=/d; s/.*;;//p' "$(dynamic_file 1)" >others &&
 	silence $server &&
-	wait_for 60 "status_of mount server | grep -E ':($secure|$port)\$' && echo two >mount/file" &&
+	wait_for 60 'status_of mount server | grep -Fx -f others && echo two >mount/file' &&
 	kill -CONT $server &&
 	test_equal two "$(cli get /file)" &&
 	unmount mount

@@ -16,6 +16,13 @@ static void take(struct config *config, const char *host, int port)
 	config->client_port_address = mem_strdup(host);
 }
 
+/* Whether a reconfig has given the number of clientPort to the TLS port. */
+static bool has_become_secure_port(const struct config *config)
+{
+	return config->has_members_in_data_dir && config->is_secure_port_of_line &&
+	       !config->is_client_port_of_line && config->client_port == config->secure_client_port;
+}
+
 /* Returns whether a note overrides the line. The key wins over a note, except over "closed". */
 static bool take_note(struct config *config)
 {
@@ -29,7 +36,8 @@ static bool take_note(struct config *config)
 	}
 	if (note.is_none)
 		config->is_plain_port_fixed = true;
-	if (note.host && config->client_port < 0 && !config->is_plain_port_fixed)
+	if (note.host && !config->is_plain_port_fixed &&
+	    (config->client_port < 0 || has_become_secure_port(config)))
 		take(config, note.host, note.number);
 	free(note.host);
 	return note.is_closed ? config->is_plain_port_closed : note.is_noted;
@@ -100,11 +108,12 @@ int plain_port_choose(struct config *config, const struct quorum_server *self)
 		error = take_line(config, self);
 	if (error < 0)
 		return error;
-	if (config->has_members_in_data_dir && config->is_secure_port_of_line &&
-	    config->client_port == config->secure_client_port && !config->is_client_port_of_line) {
+	/* A line may have one number for both ports, at different addresses. */
+	if ((!has_part || config->is_client_line_ignored) && has_become_secure_port(config)) {
 		config_warn_of(config, "clientPort",
 			       "is ignored, because a reconfig has made it the TLS port");
 		config->client_port = -1;
+		config->is_plain_port_closed = true;
 	}
 	if (config->client_port < 0)
 		config->is_plain_port_fixed = true;

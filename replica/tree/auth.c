@@ -95,7 +95,7 @@ struct bytes auth_ids_address(const struct auth_ids *ids)
 bool auth_is_loopback(const char *address)
 {
 	return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0 ||
-	       strncmp(address, "::ffff:127.", 11) == 0;
+	       strcmp(address, "0:0:0:0:0:0:0:1") == 0 || strncmp(address, "::ffff:127.", 11) == 0;
 }
 
 struct auth_ids auth_get_ids(const struct auth *auth)

@@ -59,18 +59,33 @@ static char *ask_version(struct shell *shell, const char *host, uint16_t port)
 	return version;
 }
 
+static bool is_wildcard(const char *host)
+{
+	return host[strspn(host, "0.:")] == '\0';
+}
+
+static bool is_local(const char *host)
+{
+	return text_begins_with(host, "127.") || strcmp(host, "localhost") == 0 ||
+	       strcmp(host + strspn(host, "0:"), "1") == 0;
+}
+
 /* The value of a line is HOST:PORT:PORT:ROLE[;HOST:PORT], as a leader writes it. */
 static char *ask_member(struct shell *shell, char *value)
 {
 	char *peer = strsep(&value, ";");
-	const char *host;
+	const char *host, *peer_host;
 	int64_t port;
 
 	if (!value)
 		return NULL;
+	peer_host = cut_host(&peer);
 	host = cut_host(&value);
-	if (host[strspn(host, "0.:")] == '\0')
-		host = cut_host(&peer);
+	if (is_wildcard(host))
+		host = peer_host;
+	/* Another server may listen at that address on this machine. */
+	if (is_wildcard(host) || (is_local(host) && !is_local(peer_host)))
+		return NULL;
 	if (!value || !number_parse(value, NUMBER_DIGITS, 1, UINT16_MAX, &port))
 		return NULL;
 	return ask_version(shell, host, (uint16_t)port);

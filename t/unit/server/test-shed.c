@@ -243,6 +243,16 @@ static void another_machine_must_be_named_in_the_acl(void **state)
 	assert_true(fake_is_closed(driver, CLIENT));
 }
 
+static void a_client_of_the_ipv6_loopback_address_is_local(void **state)
+{
+	struct fake_driver *driver = fake_node(*state, A);
+
+	driver->address = "0:0:0:0:0:0:0:1";
+	fake_ensemble_connect(*state, A, ASKER);
+	send_shed(driver, 100);
+	assert_int_equal(fake_take_code(driver, ASKER), ZK_OK);
+}
+
 #define TEST(name)                                                                                 \
 	cmocka_unit_test_setup_teardown(name, fake_ensemble_setup, fake_ensemble_teardown)
 
@@ -262,6 +272,7 @@ int main(void)
 		TEST(a_request_spares_its_own_connection),
 		TEST(a_wrong_request_closes_nothing),
 		TEST(another_machine_must_be_named_in_the_acl),
+		TEST(a_client_of_the_ipv6_loopback_address_is_local),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
