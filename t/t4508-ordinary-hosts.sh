@@ -96,7 +96,7 @@ check_node () {
 	on "$1" "$builddir/zkfsd" --check "node$1/zoo.cfg" >out 2>&1 && ! grep loopback out &&
 	echo "$hosts" | tr ' ' '\n' | while read -r host
 	do
-		on "$1" curl -gsSf --cacert e/ca.pem "https://$host:8080/ready" &&
+		wait_for 20 "on $1 curl -gsSf --cacert e/ca.pem 'https://$host:8080/ready'" &&
 		on "$1" "$builddir/zkcli" -q -client-configuration "node$1/client.properties" \
 			-server "$host:2281" ls / || return 1
 	done
