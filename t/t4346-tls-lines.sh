@@ -186,7 +186,7 @@ EOT
 # join N [PLAIN]: server N starts with a clientPort, and is added with only a TLS port. With PLAIN, its
 # first line has the plain port too.
 join () {
-	write_zoo_cfg "$1" reconfigEnabled=true $(tls_lines) && echo "$1" >"$1/data/myid" &&
+	write_zoo_cfg "$1" reconfigEnabled=true && tls_lines >>"$1/zoo.cfg" && echo "$1" >"$1/data/myid" &&
 	free_port && peer_ports=$ret_port && free_port && peer_ports=$peer_ports:$ret_port &&
 	echo "server.$1=127.0.0.1:$peer_ports:observer" >>servers.cfg &&
 	{ grep ^server "$(dynamic_file 1)" && line "$1" "${2:+$(cat "$1/port")}" ''; } >>"$1/zoo.cfg" &&
