@@ -108,8 +108,8 @@ int loop_release(struct loop *loop)
 	resolver_free(loop->resolver);
 	loop->resolver = NULL;
 	uv_close((uv_handle_t *)&loop->prepare, NULL);
-	loop_turn(loop, false);
-	while ((err = uv_loop_close(&loop->uv)) == UV_EBUSY && loop->uv.active_reqs.count > 0)
+	while ((err = uv_loop_close(&loop->uv)) == UV_EBUSY &&
+	       (loop->uv.closing_handles || loop->uv.active_reqs.count > 0))
 		loop_turn(loop, true);
 	if (err)
 		return err;

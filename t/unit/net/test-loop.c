@@ -66,6 +66,33 @@ static void hooks_run_before_the_loop_blocks(void **state)
 	loop_hook_remove(&second.hook);
 }
 
+static void close_next(uv_handle_t *handle)
+{
+	uv_close(handle->data, NULL);
+}
+
+static void a_release_finishes_closes_that_cause_others(void **state)
+{
+	uv_timer_t first, second;
+	struct loop loop;
+
+	assert_int_equal(loop_init(&loop), 0);
+	assert_int_equal(uv_timer_init(&loop.uv, &first), 0);
+	assert_int_equal(uv_timer_init(&loop.uv, &second), 0);
+	first.data = &second;
+	uv_close((uv_handle_t *)&first, close_next);
+	assert_int_equal(loop_release(&loop), 0);
+}
+
+static void a_loop_that_was_stopped_before_it_ran_is_released(void **state)
+{
+	struct loop loop;
+
+	assert_int_equal(loop_init(&loop), 0);
+	loop_stop(&loop);
+	assert_int_equal(loop_release(&loop), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -73,6 +100,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(time_stands_still_outside_a_turn_until_it_is_read),
 		TEST(hooks_run_before_the_loop_blocks),
+		cmocka_unit_test(a_release_finishes_closes_that_cause_others),
+		cmocka_unit_test(a_loop_that_was_stopped_before_it_ran_is_released),
 	};
 
 	return cmocka_run_group_tests_name("loop", tests, NULL, NULL);
