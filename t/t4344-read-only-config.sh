@@ -217,8 +217,16 @@ test_expect_success OPENSSL 'a noted plain port replaces a clientPort that is no
 	wait_for 30 "tls_word $plain ruok server && four_letter $other ruok"
 EOT
 
+test_expect_success OPENSSL 'two noted ports can have one number at different addresses' - <<\EOT
+	stop 2 && cp "$(newest_in /mnt/2)" notes &&
+	sed -i "1s/: .*/: $plain at 127.0.0.1/; 2s/: .*/: $plain at 127.0.0.2/" "$(newest_in /mnt/2)" &&
+	launch_member zkfsd 2 &&
+	wait_for 30 "four_letter $plain ruok | grep imok" &&
+	stop 2 && cat notes >"$(newest_in /mnt/2)"
+EOT
+
 test_expect_success OPENSSL 'clientPort gives way to the TLS port of a note' - <<\EOT
-	stop 2 && sed -i '/^# server 2 keeps its plain/d' "$(newest_in /mnt/2)" &&
+	sed -i '/^# server 2 keeps its plain/d' "$(newest_in /mnt/2)" &&
 	launch_member zkfsd 2 &&
 	wait_for 30 "tls_word $plain ruok server" &&
 	test_grep "a reconfig has made it the TLS port" 2/log &&

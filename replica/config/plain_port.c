@@ -37,8 +37,10 @@ static bool take_note(struct config *config)
 	if (note.is_none)
 		config->is_plain_port_fixed = true;
 	if (note.host && !config->is_plain_port_fixed &&
-	    (config->client_port < 0 || has_become_secure_port(config)))
+	    (config->client_port < 0 || has_become_secure_port(config))) {
+		config->client_port = -1; /* The note applies even if it has the key's number. */
 		take(config, note.host, note.number);
+	}
 	free(note.host);
 	return note.is_closed ? config->is_plain_port_closed : note.is_noted;
 }
