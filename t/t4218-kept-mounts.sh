@@ -83,6 +83,31 @@ test_expect_success ROOT 'the report names a mount point with any characters, an
 	"$srcdir/scripts/after-upgrade" --report >said && grep -F "at $PWD/$name runs" said && ! grep "$PWD/dead" said
 EOT
 
+# upgrade_unit USER: after-upgrade finds a unit with that User=, whose main process is the mount "own".
+upgrade_unit () {
+	mkdir -p unit && : >unit/zoo.cfg && : >unit/calls &&
+	cat >unit/systemctl <<-END &&
+		#!/bin/sh
+		case \$* in
+		list-units*) echo zkfs-node.service ;;
+		*ExecStart*) echo "{ path=$PWD/unit/start ; }" ;;
+		*MainPID*) echo $(mount_pid own) ;;
+		*User*) echo $1 ;;
+		try-restart*) echo node >>"$PWD/unit/calls" ;;
+		esac
+	END
+	printf '#!/bin/sh\necho server >>"%s"\n' "$PWD/unit/calls" >unit/zkServer.sh &&
+	chmod +x unit/systemctl unit/zkServer.sh &&
+	PATH=$PWD/unit:$PATH unshare -m sh -ec 'mount -n -t tmpfs none /run; mkdir -p /run/systemd/system
+		test ! -e "$1" || mount -n --bind /dev/null "$1"; "$0"' \
+		"$srcdir/scripts/after-upgrade" /usr/sbin/policy-rc.d
+}
+
+test_expect_success ROOT,MOUNT_NAMESPACE,TMPFS "an upgrade keeps the mount, unless it is not the unit's user's" - <<\EOT
+	upgrade_unit '' && test_equal server "$(cat unit/calls)" &&
+	upgrade_unit nobody && test_equal node "$(cat unit/calls)"
+EOT
+
 test_expect_success 'a planned restart of the server is no error' - <<\EOT
 	kill "$(status_of own replica_pid)" &&
 	wait_for 20 'grep "INFO replica: it exited with status 0; restarting" own.log' &&
