@@ -142,7 +142,7 @@ static bool count_connections(struct shell *shell, struct spread *ret_spread)
 /* It is rounded up. */
 static int64_t mean_of(const struct spread *spread)
 {
-	int64_t count = (int64_t)spread->server_count;
+	int64_t count = number_max((int64_t)spread->server_count, 1);
 
 	return (spread->total + count - 1) / count;
 }
@@ -167,7 +167,7 @@ static bool is_even(const struct spread *spread)
 static bool shed_excess(struct shell *shell, const struct spread *spread, struct round *ret_round)
 {
 	size_t fullest = find_fullest(spread);
-	int64_t count = spread->counts[fullest], excess = count - mean_of(spread);
+	int64_t count = number_max(spread->counts[fullest], 1), excess = count - mean_of(spread);
 	struct zk_shed_result result = {0};
 
 	if (ask(shell, members_get(shell, fullest), (excess * 100 + count / 2) / count, &result) !=

@@ -257,7 +257,8 @@ static struct zk_stat take_stat(struct fake_driver *driver)
 
 static void expect_next_version(int32_t version, int32_t next)
 {
-	const struct tree_create create = {.path = bytes_of_text("/a"), .acls = zk_acls_open()};
+	const struct tree_create create = {
+		.path = bytes_of_text("/a"), .data = BYTES_NULL, .acls = zk_acls_open()};
 	const struct zk_set_acl_request set_acl = {create.path, create.acls, version};
 	struct tree *tree = tree_new(false);
 	struct buf record = fake_record();
