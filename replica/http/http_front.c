@@ -170,26 +170,36 @@ static const struct conn_callbacks callbacks = {.on_bytes = on_bytes,
 						.on_refused = on_refused,
 						.on_closed = on_closed};
 
-/* libmicrohttpd makes room for each that comes, which takes a moment, and refuses who is too many.
- */
-static bool is_crowded(const struct http_front *front)
+static int64_t count_arriving(const struct http_front *front)
 {
-	int64_t on_their_way = front->sent_count - atomic_load(&front->taken_count);
+	return front->sent_count - atomic_load(&front->taken_count);
+}
+
+/*
+ * libmicrohttpd must never get a connection beyond its limit. Versions before 1.0 may then leave a
+ * mutex locked, which blocks their own thread and the server's loop forever.
+ */
+static bool is_full(const struct http_front *front)
+{
+	/* This is read first, so a connection that arrives meanwhile is not missed. */
+	int64_t arriving_count = count_arriving(front);
 	const union MHD_DaemonInfo *there =
 		MHD_get_daemon_info(front->daemon, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
 
-	return on_their_way >= front->connections_max / ARRIVALS_SHARE ||
-	       there->num_connections + on_their_way >= front->connections_max;
+	return there->num_connections + arriving_count >= front->connections_max;
+}
+
+/* libmicrohttpd makes room for each connection that arrives, which takes a moment. */
+static bool is_crowded(const struct http_front *front)
+{
+	return count_arriving(front) >= front->connections_max / ARRIVALS_SHARE || is_full(front);
 }
 
 /* The rest waits in the kernel's queue, as where the port is libmicrohttpd's own. */
-static void wait_for_others(struct http_front *front)
+static void wait_for_others(const struct http_front *front)
 {
 	for (int ms = 0; ms < ARRIVAL_MS_MAX && is_crowded(front); ms++)
 		(void)usleep(1000); /* or less */
-	/* libmicrohttpd has refused some all the same, which will never be taken. */
-	if (is_crowded(front))
-		front->sent_count = atomic_load(&front->taken_count);
 }
 
 void http_front_note_taken(struct http_front *front)
@@ -203,13 +213,14 @@ static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
 	struct sockaddr_storage address;
 	socklen_t size;
 
-	if (address_parse(conn_peer_host(conn), conn_peer_port(conn), &address) < 0) {
+	wait_for_others(front);
+	if (is_full(front) ||
+	    address_parse(conn_peer_host(conn), conn_peer_port(conn), &address) < 0) {
 		(void)close(fd);
 		return false;
 	}
 	size = address.ss_family == AF_INET ? sizeof(struct sockaddr_in)
 					    : sizeof(struct sockaddr_in6);
-	wait_for_others(front);
 	/* libmicrohttpd closes a socket that it refuses. */
 	if (MHD_add_connection(front->daemon, fd, (const struct sockaddr *)&address, size) !=
 	    MHD_YES)

@@ -14,6 +14,9 @@ unit_tests += \
 	%D%/test-page \
 	%D%/test-past-pool \
 	%D%/test-room
+if HAVE_HTTP
+unit_tests += %D%/test-http-front
+endif
 
 %D%/%: LDADD = t/unit/zkfsd/libfixtures.a t/sim/store/librig.a t/unit/lib/libshared.a \
 	$(zkfsd_LDADD) $(CMOCKA_LIBS)
