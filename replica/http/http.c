@@ -196,7 +196,7 @@ static int start_behind_front(struct http *http, struct error *ret_error)
 		return error;
 	http->port = http_front_port(http->front);
 	http->daemon = start_daemon(http, -1);
-	if (http->daemon && http_front_start(http->front, http->daemon) == 0)
+	if (http->daemon && http_front_start(http->front, http->daemon, &http->taken_count) == 0)
 		return 0;
 	http_front_close(http->front);
 	if (http->daemon)

@@ -36,8 +36,8 @@ struct http_front {
 	bool is_running;
 	struct MHD_Daemon *daemon;
 	_Atomic uint64_t insecure_count;
-	int64_t sent_count;          /* connections that were sent to it ... */
-	_Atomic int64_t taken_count; /* ... and came */
+	int64_t sent_count;                 /* connections that were sent to it ... */
+	const _Atomic int64_t *taken_count; /* ... and came */
 };
 
 /* A visitor, and the socket at whose other end libmicrohttpd is. */
@@ -172,12 +172,12 @@ static const struct conn_callbacks callbacks = {.on_bytes = on_bytes,
 
 static int64_t count_arriving(const struct http_front *front)
 {
-	return front->sent_count - atomic_load(&front->taken_count);
+	return front->sent_count - atomic_load(front->taken_count);
 }
 
 /*
- * libmicrohttpd must never get a connection beyond its limit. Versions before 1.0 may then leave a
- * mutex locked, which blocks their own thread and the server's loop forever.
+ * libmicrohttpd must never get a connection beyond its limit. Versions 0.9.74 to 0.9.77 then leave
+ * a mutex locked, which blocks their own thread and the server's loop forever.
  */
 static bool is_full(const struct http_front *front)
 {
@@ -195,17 +195,15 @@ static bool is_crowded(const struct http_front *front)
 	return count_arriving(front) >= front->connections_max / ARRIVALS_SHARE || is_full(front);
 }
 
-/* The rest waits in the kernel's queue, as where the port is libmicrohttpd's own. */
-static void wait_for_others(const struct http_front *front)
+/* Returns false if there is still no place. Later connections wait in the kernel's queue. */
+static bool wait_for_place(const struct http_front *front)
 {
-	for (int ms = 0; ms < ARRIVAL_MS_MAX && is_crowded(front); ms++)
+	for (int ms = 0; ms < ARRIVAL_MS_MAX; ms++) {
+		if (!is_crowded(front))
+			return true;
 		(void)usleep(1000); /* or less */
-}
-
-void http_front_note_taken(struct http_front *front)
-{
-	if (front)
-		atomic_fetch_add(&front->taken_count, 1);
+	}
+	return !is_full(front);
 }
 
 static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
@@ -213,8 +211,7 @@ static bool hand_over(struct http_front *front, const struct conn *conn, int fd)
 	struct sockaddr_storage address;
 	socklen_t size;
 
-	wait_for_others(front);
-	if (is_full(front) ||
+	if (!wait_for_place(front) ||
 	    address_parse(conn_peer_host(conn), conn_peer_port(conn), &address) < 0) {
 		(void)close(fd);
 		return false;
@@ -341,11 +338,13 @@ uint64_t http_front_insecure_count(const struct http_front *front)
 	return atomic_load(&front->insecure_count);
 }
 
-int http_front_start(struct http_front *front, struct MHD_Daemon *daemon)
+int http_front_start(struct http_front *front, struct MHD_Daemon *daemon,
+		     const _Atomic int64_t *taken_count)
 {
 	int error;
 
 	front->daemon = daemon;
+	front->taken_count = taken_count;
 	error = pthread_create(&front->thread, NULL, run, front);
 	front->is_running = error == 0;
 	return -error;

@@ -26,10 +26,12 @@ int http_front_open(const struct http_options *options, struct http_front **ret_
 int http_front_port(const struct http_front *front);
 /* On any thread: how many came without TLS. */
 uint64_t http_front_insecure_count(const struct http_front *front);
-/* Visitors come in. 0, or a negative errno. The daemon must outlive it. */
-int http_front_start(struct http_front *front, struct MHD_Daemon *daemon);
-/* On the daemon's thread: it has one more connection. Takes NULL. */
-void http_front_note_taken(struct http_front *front);
+/*
+ * Visitors come in. 0, or a negative errno. The daemon's thread counts its new connections in
+ * taken_count. Both must outlive the front.
+ */
+int http_front_start(struct http_front *front, struct MHD_Daemon *daemon,
+		     const _Atomic int64_t *taken_count);
 /* Ends all connections. Takes NULL. */
 void http_front_close(struct http_front *front);
 

@@ -63,6 +63,8 @@ struct http {
 	atomic_size_t answers_size; /* that were not read yet */
 	atomic_size_t socket_count; /* The HTTP thread counts all lines here, even ended ones. */
 	atomic_size_t lent_count;   /* The loop sets it in http_lend. */
+	/* The HTTP thread counts every line that it ever had, for the front. */
+	_Atomic int64_t taken_count;
 
 	/* The HTTP thread's. */
 	struct list lines;

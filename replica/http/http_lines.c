@@ -2,7 +2,6 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "replica/http/http_front.h"
 #include "replica/http/http_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -169,7 +168,7 @@ void http_on_connection(void *data, struct MHD_Connection *connection, void **so
 		free(line);
 		return;
 	}
-	http_front_note_taken(http->front);
+	atomic_fetch_add(&http->taken_count, 1);
 	http->line_count++;
 	atomic_fetch_add(&http->socket_count, 1);
 	line = mem_zalloc(sizeof(*line));
