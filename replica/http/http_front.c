@@ -11,6 +11,7 @@
 #include "replica/http/http_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/base/msec.h"
 #include "src/io/address.h"
 #include "src/io/conn.h"
 
@@ -198,7 +199,9 @@ static bool is_crowded(const struct http_front *front)
 /* Returns false if there is still no place. Later connections wait in the kernel's queue. */
 static bool wait_for_place(const struct http_front *front)
 {
-	for (int ms = 0; ms < ARRIVAL_MS_MAX; ms++) {
+	msec_t until_ms = msec_monotonic() + ARRIVAL_MS_MAX;
+
+	while (msec_monotonic() < until_ms) {
 		if (!is_crowded(front))
 			return true;
 		(void)usleep(1000); /* or less */
