@@ -23,6 +23,7 @@ enum {
 	CONNECTION_SIZE = 4096,
 	TRIM_HEADROOM_SIZE = 96 << 20,
 	TRIM_STEP_SIZE = 4 << 20,
+	LIMITS_INTERVAL_MS = 1000,
 	MEASURE_INTERVAL_MS = 100,
 	MEASURE_GROWTH_SIZE = 1 << 20,
 	/* A learner that catches up gets a batch at once. */
@@ -49,12 +50,13 @@ static bool is_about_at_most(int64_t size, int64_t size_max)
 static void parse_baseline(struct driver_budget *state, const char *text, int64_t tree_size)
 {
 	char *rest;
-	int64_t inherited_size = number_min(strtoll(text, &rest, 10), state->budget.size);
+	int64_t hard_size = state->budget.size + state->withheld_size;
+	int64_t inherited_size = number_min(strtoll(text, &rest, 10), hard_size);
 	int64_t budget_size = strtoll(rest, &rest, 10);
-	int64_t mount_size = strtoll(rest, NULL, 10);
+	int64_t withheld_size = strtoll(rest, NULL, 10);
 
-	if (budget_size > 0 && !is_about_at_most(state->mount_size, mount_size) &&
-	    is_about_at_most(budget_size, state->budget.size + state->mount_size)) {
+	if (budget_size > 0 && !is_about_at_most(state->withheld_size, withheld_size) &&
+	    is_about_at_most(budget_size, hard_size)) {
 		state->budget.inherited_size = number_max(inherited_size, tree_size);
 		return;
 	}
@@ -84,17 +86,80 @@ static void update_baseline(struct driver *driver, int64_t tree_size)
 	bool is_large = tree_size > state->budget.size / (state->has_baseline ? 4 : 2);
 	char *text = NULL;
 
-	if (is_large == state->has_baseline)
+	if (is_large == state->has_baseline && !(is_large && state->is_baseline_outdated))
 		return;
 	state->has_baseline = is_large;
+	state->is_baseline_outdated = false;
 	if (is_large)
 		text = mem_printf("%" PRId64 " %" PRId64 " %" PRId64 "\n",
 				  state->budget.inherited_size, state->budget.size,
-				  state->mount_size);
+				  state->withheld_size);
 	else
 		state->budget.inherited_size = 0;
 	driver_change_file(driver, driver->data_path, text, write_baseline);
 	free(text);
+}
+
+/* ---- the limits ---- */
+
+/* Resource limits apply to each process, so only the resident memory is shared with a mount. */
+static uint64_t without_mount(uint64_t resident_size)
+{
+	const char *text = getenv(MEMORY_LIMIT_MOUNT_VARIABLE);
+	uint64_t share = (uint64_t)number_max(text ? strtoll(text, NULL, 10) : 0, 0);
+
+	return resident_size - (share < resident_size / 2 ? share : resident_size / 2);
+}
+
+static void set_limits(struct driver *driver, struct memory_limits limits)
+{
+	int configured_mib = driver->config->memory_mib_max;
+	struct driver_budget *state = driver->budget;
+	struct memory_limits hard = limits;
+
+	hard.soft_size = UINT64_MAX;
+	if (configured_mib == 0) {
+		limits.resident_size = without_mount(limits.resident_size);
+		limits.soft_size = without_mount(limits.soft_size);
+	}
+	state->limits = limits;
+	state->process_size = configured_mib > 0 ? memory_limit_of_process(configured_mib)
+						 : memory_limit_lowest(&limits);
+	state->budget.size = configured_mib < 0 ? 0 : (int64_t)state->process_size;
+	state->withheld_size = (int64_t)memory_limit_lowest(&hard) - state->budget.size;
+	state->budget.clients_size_max = memory_limit_for_clients(
+		driver->config->client_memory_mib_max, state->process_size);
+}
+
+/* A budget that shrinks gives the tree no new allowance. */
+static void note_new_size(struct driver_budget *state, int64_t tree_size)
+{
+	struct budget *budget = &state->budget;
+
+	log_info("node", "the memory budget has changed from %" PRId64 " to %" PRId64 " MiB",
+		 state->logged_size >> 20, budget->size >> 20);
+	if (budget->size < state->logged_size)
+		budget->inherited_size =
+			state->has_baseline ? number_min(budget->inherited_size, tree_size) : 0;
+	state->logged_size = budget->size;
+	state->is_baseline_outdated = true;
+}
+
+static void follow_limits(struct driver *driver, int64_t tree_size)
+{
+	struct driver_budget *state = driver->budget;
+	struct memory_limits limits;
+
+	if (loop_now_ms(driver->loop) < state->limits_read_ms + LIMITS_INTERVAL_MS)
+		return;
+	state->limits_read_ms = loop_now_ms(driver->loop);
+	/* A server that is out of file descriptors must not conclude that it has no limit. */
+	if (memory_limit_read("", &limits) < 0)
+		return;
+	set_limits(driver, limits);
+	if (!is_about_at_most(state->budget.size, state->logged_size) ||
+	    !is_about_at_most(state->logged_size, state->budget.size))
+		note_new_size(state, tree_size);
 }
 
 /* ---- the heap ---- */
@@ -132,13 +197,17 @@ static void trim_if_tight(struct driver_budget *state, int64_t headroom, msec_t 
 static void measure(struct driver *driver, int64_t tree_size)
 {
 	struct driver_budget *state = driver->budget;
+	struct memory_limits limits = state->limits;
 	int64_t headroom;
 
 	if (loop_now_ms(driver->loop) < state->measured_ms + MEASURE_INTERVAL_MS &&
 	    tree_size < state->budget.measured_tree_size + MEASURE_GROWTH_SIZE)
 		return;
 	state->measured_ms = loop_now_ms(driver->loop);
-	headroom = memory_limit_headroom(&state->limits);
+	/* A configured budget or an inherited tree may rely on swap above a soft limit. */
+	if (driver->config->memory_mib_max != 0 || budget_is_inherited(&state->budget, tree_size))
+		limits.soft_size = UINT64_MAX;
+	headroom = memory_limit_headroom(&limits);
 	budget_note_headroom(&state->budget, headroom, tree_size);
 	trim_if_tight(state, headroom, state->measured_ms);
 }
@@ -165,7 +234,8 @@ static void apply(struct driver *driver)
 
 	replica_limit_memory(driver->replica, *plan);
 	driver->memory->size_max = plan->clients_size_max;
-	undo_log_limit_queue(driver->undo_log, plan->history_size_max);
+	undo_log_limit_memory(driver->undo_log, driver->budget->process_size,
+			      plan->history_size_max);
 	if (driver->peers->links && plan->link_size_max != SIZE_MAX)
 		peers_links_close_clogged(
 			driver->peers->links, driver->peers->leader_link,
@@ -182,6 +252,7 @@ void driver_tend_budget(struct driver *driver)
 		return;
 	state->planned_ms = loop_now_ms(driver->loop);
 	use = replica_memory_use(driver->replica);
+	follow_limits(driver, use.tree_size);
 	use.buffers_size += (int64_t)driver->memory->budget.size;
 	use.history_size = (int64_t)undo_log_held_size(driver->undo_log);
 	is_active = state->budget.size > 0 && replica_is_serving(driver->replica);
@@ -195,33 +266,14 @@ void driver_tend_budget(struct driver *driver)
 	apply(driver);
 }
 
-/* Resource limits apply to each process, so only the resident memory is shared with a mount. */
-static void leave_mount_its_share(struct driver_budget *state)
-{
-	const char *text = getenv(MEMORY_LIMIT_MOUNT_VARIABLE);
-	int64_t resident_size = (int64_t)state->limits.resident_size;
-	int64_t share =
-		number_min(number_max(text ? strtoll(text, NULL, 10) : 0, 0), resident_size / 2);
-
-	state->limits.resident_size -= (uint64_t)share;
-	state->mount_size = number_max(state->budget.size - (resident_size - share), 0);
-	state->budget.size -= state->mount_size;
-}
-
 void driver_begin_budget(struct driver *driver)
 {
-	const struct config *config = driver->config;
 	struct driver_budget *state = driver->budget;
-	size_t size = memory_limit_of_process(config->memory_mib_max);
 
-	state->limits = memory_limit_find();
-	state->budget.request_size_max = config->jute_maxbuffer_size;
-	state->budget.size = config->memory_mib_max < 0 ? 0 : (int64_t)size;
-	if (config->memory_mib_max == 0)
-		leave_mount_its_share(state);
-	state->budget.clients_size_max = memory_limit_for_clients(config->client_memory_mib_max,
-								  size - (size_t)state->mount_size);
-	if (config->memory_mib_max == 0)
+	state->budget.request_size_max = driver->config->jute_maxbuffer_size;
+	set_limits(driver, memory_limit_find());
+	state->logged_size = state->budget.size;
+	if (driver->config->memory_mib_max == 0)
 		read_baseline(driver);
 	driver_tend_budget(driver);
 }

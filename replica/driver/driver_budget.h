@@ -7,23 +7,29 @@
 #include "src/base/memory_limit.h"
 
 /*
- * The driver measures the memory for the budget (server/budget.h), and applies the plan.
+ * The driver measures the memory for the budget (server/budget.h), and applies the plan. It reads
+ * the limits of the system once a second, because they can change while the server runs.
  *
  * A large tree that a start finds may grow a little, because an earlier release may have served it.
  * That must not repeat at each restart. So once the tree takes half of the budget, the file
- * memory-baseline records how much of it was inherited, and the budget, in bytes. A third number is
- * what the server has left to its mount; 1.2.0 has none. A tree is inherited again when that grows.
+ * memory-baseline records how much of it was inherited, the budget, and withheld_size, in bytes.
+ * Release 1.2.0 withholds nothing, and omits that number. A tree is inherited again when it grows.
  */
 struct driver_budget {
 	struct budget budget;
-	struct memory_limits limits;
-	int64_t mount_size; /* what the budget is smaller for the sake of the mount */
+	struct memory_limits limits; /* without the share of the server's own mount */
+	size_t process_size;         /* the budget's size, also if the budget is turned off */
+	/* The budget is this much below the hard limits, because of soft ones and the mount. */
+	int64_t withheld_size;
+	int64_t logged_size; /* the budget at the start, or in the last log line about it */
+	msec_t limits_read_ms;
 	struct memory_heap heap;
 	struct heap_trim trim;
 	int64_t trimmed_headroom; /* It is the highest since the last request for a trim. */
 	msec_t planned_ms;
 	msec_t measured_ms;
 	bool has_baseline;
+	bool is_baseline_outdated;
 	bool is_short; /* The log has warned of it. */
 };
 

@@ -627,13 +627,19 @@ void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree)
 	tend_queue(undo_log, tree);
 }
 
-void undo_log_limit_queue(struct undo_log *undo_log, size_t size_max)
+void undo_log_limit_memory(struct undo_log *undo_log, uint64_t memory_size, size_t queue_size_max)
 {
+	size_t ceiling;
+
 	if (!undo_log)
 		return;
+	ceiling = undo_log->wanted_queue_size;
+	if (ceiling > memory_size / QUEUE_MEMORY_SHARE)
+		ceiling = (size_t)(memory_size / QUEUE_MEMORY_SHARE);
+	undo_log->old.memory_size = memory_size;
 	lock(undo_log);
-	undo_log->queue_size_max =
-		size_max < undo_log->queue_size_ceiling ? size_max : undo_log->queue_size_ceiling;
+	undo_log->queue_size_ceiling = ceiling;
+	undo_log->queue_size_max = queue_size_max < ceiling ? queue_size_max : ceiling;
 	unlock(undo_log);
 }
 
@@ -737,11 +743,7 @@ struct undo_log *undo_log_new(const struct undo_log_options *options)
 
 	undo_log->notify = options->notify;
 	undo_log->data = options->data;
-	undo_log->queue_size_max = (size_t)clamp(size_max, QUEUE_SIZE_MIN, QUEUE_SIZE_MAX);
-	if (undo_log->queue_size_max > options->memory_size / QUEUE_MEMORY_SHARE)
-		undo_log->queue_size_max = options->memory_size / QUEUE_MEMORY_SHARE;
-	undo_log->queue_size_ceiling = undo_log->queue_size_max;
-	undo_log->old.memory_size = options->memory_size;
+	undo_log->wanted_queue_size = (size_t)clamp(size_max, QUEUE_SIZE_MIN, QUEUE_SIZE_MAX);
 	undo_log->tend_interval_ms = clamp(options->retain_ms / TENDS_PER_RETENTION,
 					   TEND_INTERVAL_MS_MIN, TEND_INTERVAL_MS_MAX);
 	undo_log_recorder_init(&undo_log->recorder, CHUNK_SIZE, on_chunk_full);
@@ -755,6 +757,7 @@ struct undo_log *undo_log_new(const struct undo_log_options *options)
 	list_init(&undo_log->erases);
 	list_init(&undo_log->questions);
 	init_locks(undo_log);
+	undo_log_limit_memory(undo_log, options->memory_size, SIZE_MAX);
 	ASSERT(thread_start(&undo_log->thread, run, undo_log) == 0);
 	return undo_log;
 }

@@ -17,10 +17,13 @@ struct undo_log {
 	/* These never change. */
 	void (*notify)(void *data);
 	void *data;
-	size_t queue_size_ceiling;
-	size_t queue_size_max; /* The loop changes it with the lock held. */
+	size_t wanted_queue_size; /* with unlimited memory */
 	msec_t tend_interval_ms;
 	pthread_t thread;
+
+	/* The loop changes these with the lock held. */
+	size_t queue_size_ceiling;
+	size_t queue_size_max;
 
 	/* These are the loop's. */
 	struct undo_log_recorder recorder;

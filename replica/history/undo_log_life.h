@@ -74,8 +74,8 @@ int undo_log_verify_files(const char *dir, zxid_t tree_zxid, uint64_t tree_diges
 void undo_log_make_way(struct undo_log *undo_log, const struct tree *tree);
 /* About how much memory history holds that was the tree's: the old tree and packed chunks. */
 size_t undo_log_held_size(const struct undo_log *undo_log);
-/* The queue may use at most this much besides that. */
-void undo_log_limit_queue(struct undo_log *undo_log, size_t size_max);
+/* memory_size replaces that of the options. The queue may use queue_size_max besides the above. */
+void undo_log_limit_memory(struct undo_log *undo_log, uint64_t memory_size, size_t queue_size_max);
 /* The tree is wrong, so its history ends with it: the next SNAP bridges no gap. */
 void undo_log_distrust_tree(struct undo_log *undo_log);
 /* After a SNAP, complete or not, there is a new tree. If it equals the old one, history goes on. */

@@ -43,7 +43,7 @@ static int64_t allowance_of(const struct budget *budget)
 }
 
 /* Locks and sessions may exceed the allowance by their reserve. */
-static bool is_inherited(const struct budget *budget, int64_t tree_size)
+bool budget_is_inherited(const struct budget *budget, int64_t tree_size)
 {
 	return tree_size <= growth_capacity(allowance_of(budget)).size_max;
 }
@@ -87,8 +87,8 @@ static void limit_clients(const struct budget *budget, const struct budget_use *
 			  struct budget_plan *plan)
 {
 	int64_t least = reserve_of(budget) / CLIENTS_SHARE;
-	int64_t kept = is_inherited(budget, use->tree_size) ? 2 * (int64_t)PROGRAM_SIZE
-							    : reserve_of(budget) - least;
+	int64_t kept = budget_is_inherited(budget, use->tree_size) ? 2 * (int64_t)PROGRAM_SIZE
+								   : reserve_of(budget) - least;
 	int64_t size = number_max(budget->size - kept - use->tree_size, least);
 	int64_t affordable = number_max(size - use->connections_size, least) + least;
 	int64_t needed = number_max(least / 2, number_min(requests_size_of(budget), affordable));
@@ -138,7 +138,7 @@ struct budget_plan budget_divide(const struct budget *budget, const struct budge
 	if (budget->size == 0)
 		return plan;
 	plan.capacity = capacity_of(budget, use);
-	if (!is_inherited(budget, use->tree_size))
+	if (!budget_is_inherited(budget, use->tree_size))
 		counted.tree_size += closing_size_of(budget, use);
 	/* Nobody can use the holes that have stopped the tree. */
 	if (budget->stop_size > 0)
@@ -161,7 +161,7 @@ void budget_note_headroom(struct budget *budget, int64_t headroom, int64_t tree_
 	bool has_grown =
 		tree_size > number_max(budget->measured_tree_size, budget->size / STOP_SHARE);
 
-	if (is_inherited(budget, tree_size))
+	if (budget_is_inherited(budget, tree_size))
 		needed /= HEADROOM_SHARE;
 
 	if (headroom >= needed + needed / 2 ||

@@ -1,6 +1,7 @@
 #ifndef SERVER_BUDGET_H
 #define SERVER_BUDGET_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -52,6 +53,9 @@ struct budget_plan {
 };
 
 struct budget_plan budget_divide(const struct budget *budget, const struct budget_use *use);
+
+/* Return whether the tree is within the allowance for inherited_size. */
+bool budget_is_inherited(const struct budget *budget, int64_t tree_size);
 
 /* The process can get headroom more bytes from the system. */
 void budget_note_headroom(struct budget *budget, int64_t headroom, int64_t tree_size);

@@ -11,6 +11,9 @@ x-server: &server
   pull_policy: never
   restart: unless-stopped
   stop_grace_period: 1m
+  # Without a limit, each server budgets for all the memory of the machine. The tree may take
+  # seven eighths of the limit, less 48 MiB: 1g holds 750,000 znodes of 1 KB.
+  # mem_limit: 1g
 
 x-environment: &environment
   ZOO_SERVERS: >-

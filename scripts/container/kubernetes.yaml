@@ -118,6 +118,10 @@ spec:
             preStop: {exec: {command: [sleep, "15"]}}
           resources:
             requests: {cpu: 100m, memory: 256Mi}
+            # Without a limit, each server budgets for all the memory of its node. The tree may take
+            # seven eighths of the limit, less 48 MiB: 1Gi holds 750,000 znodes of 1 KB.
+            # Set the request to the same value.
+            # limits: {memory: 1Gi}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

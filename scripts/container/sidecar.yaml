@@ -35,6 +35,8 @@ spec:
         periodSeconds: 1
         timeoutSeconds: 5
         failureThreshold: 60
+      # The mount's cache takes a quarter of the limit, and at most 230 MiB.
+      # resources: {limits: {memory: 256Mi}}
       securityContext: {privileged: true, runAsUser: 0}
       volumeMounts:
         - {name: zkfs, mountPath: /zkfs, mountPropagation: Bidirectional}

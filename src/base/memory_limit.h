@@ -5,23 +5,34 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/*
- * Return the lowest memory limit of the process's control groups and their ancestors, version 1 or
- * 2, or UINT64_MAX if there is none. The arguments are /proc/self/cgroup and /sys/fs/cgroup.
- */
-uint64_t memory_limit_of_cgroups(const char *list_path, const char *root);
-
 /* zkfs tells its own server in this variable how many bytes the mount may take. */
 #define MEMORY_LIMIT_MOUNT_VARIABLE "ZKFS_MOUNT_MEMORY"
 
-/* A limit that does not exist is UINT64_MAX. */
+/* The limits that the system sets for this process. A limit that does not exist is UINT64_MAX. */
 struct memory_limits {
-	uint64_t resident_size; /* It is the machine's memory, or the cgroups' limit. */
-	uint64_t data_size;     /* RLIMIT_DATA */
-	uint64_t address_size;  /* RLIMIT_AS */
+	/* the machine's memory, or the hard limit of the cgroup or of a visible ancestor */
+	uint64_t resident_size;
+	/*
+	 * Limits that the process may survive exceeding: memory.high, and the reported limit of an
+	 * enclosing container, which often has swap.
+	 */
+	uint64_t soft_size;
+	uint64_t data_size;    /* RLIMIT_DATA */
+	uint64_t address_size; /* RLIMIT_AS, or the address space of a 32-bit process */
 };
 
+/*
+ * Read the limits from the files below root, which is "" except in tests. A missing or forbidden
+ * file sets no limit. After any other error, such as EMFILE, ret_limits has the limits that could
+ * be read, and the result is a negative errno.
+ */
+int memory_limit_read(const char *root, struct memory_limits *ret_limits);
+
+/* Return the limits that can be read now. */
 struct memory_limits memory_limit_find(void);
+
+/* Return the lowest of the limits. */
+size_t memory_limit_lowest(const struct memory_limits *limits);
 
 /* Return whether a limit also counts pages that are unused. */
 static inline bool memory_limit_is_virtual(const struct memory_limits *limits)
