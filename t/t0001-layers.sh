@@ -67,8 +67,8 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 	action lead quorum patience self dispute lineage strangers contacts claims reconfig storage
 	handover_obstacles view view_exchange leader_answers leader_links leader_sync heartbeat
 	leader_inform leader_feed large_txn secure_lines suspect leader_catch_up digests delivery announce
-	slow_disk handover duplicate destination leader_broadcast leader_suspect leader_handshake
-	leader master learner_broadcast learner waiting health role memory status mutation zab'
+	slow_disk memory handover duplicate destination leader_broadcast leader_suspect leader_handshake
+	leader master learner_broadcast learner waiting health role status mutation zab'
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'

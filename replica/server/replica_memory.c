@@ -24,6 +24,8 @@ void replica_limit_memory(struct replica *replica, struct budget_plan plan)
 	recall_log_limit(&replica->recall, plan.cache_size_max);
 	if (replica->zab) {
 		zab_limit_history(replica->zab, plan.cache_size_max);
+		zab_set_tree_size(replica->zab,
+				  replica->tree ? (int64_t)tree_footprint(replica->tree) : 0);
 		plan.capacity = zab_shared_capacity(replica->zab, plan.capacity);
 	}
 	server_config_limit_memory(&replica->config.server, &plan);

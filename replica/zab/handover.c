@@ -4,16 +4,19 @@
 #include "replica/zab/contacts.h"
 #include "replica/zab/handover_obstacles.h"
 #include "replica/zab/lead.h"
+#include "replica/zab/memory.h"
 #include "replica/zab/self.h"
 #include "replica/zab/slow_disk.h"
 #include "replica/zab/view.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/assert.h"
+#include "src/base/number.h"
 #include "src/zk/ensemble_text.h"
 
 /* The longest that writes wait for a handover that fails: for each of the last two phases. */
 enum { OFFER_LIMIT_MS = 3000, PAUSE_LIMIT_MS = 1000 };
 enum { UNREADABLE_REST_MS = 10000 };
+enum { MEMORY_SEARCH_MS = 200, MEMORY_PAUSE_MIN_MS = 5000, MEMORY_PAUSE_MAX_MS = 600000 };
 
 static void send(struct zab *zab, zab_link_t link, enum zab_packet_type type, int64_t target)
 {
@@ -75,8 +78,13 @@ static void begin(struct zab *zab, int64_t target, bool is_for_disk)
 	send(zab, zab->lead->handover.link, ZAB_HANDOVER_OFFER, target);
 }
 
-/* Returns the possible target that has logged most, or NULL. The server absent does not count. */
-static const struct learner *find_relief(const struct zab *zab, int64_t absent)
+typedef bool fitness_fn(const struct zab *zab, const struct learner *learner);
+
+/*
+ * Returns the possible target that has logged most, or NULL. The server absent does not count.
+ * is_fit may be NULL.
+ */
+static const struct learner *find_relief(const struct zab *zab, int64_t absent, fitness_fn *is_fit)
 {
 	const struct learner *best = NULL;
 	char why[ENSEMBLE_TEXT_SIZE];
@@ -88,6 +96,7 @@ static const struct learner *find_relief(const struct zab *zab, int64_t absent)
 	leader_for_each(zab, learner)
 	{
 		if (has_quorum && (!best || learner->acked > best->acked) &&
+		    (!is_fit || is_fit(zab, learner)) &&
 		    ensemble_can_hand_over(&view, learner->sid, why) &&
 		    !ensemble_has_warning(&contacts_get(zab, learner->sid)->checkup,
 					  ENSEMBLE_KIND_DAMAGE))
@@ -103,7 +112,7 @@ static void begin_if_disk_is_slow(struct zab *zab)
 
 	if (!zab->config.version || !slow_disk_is_due(zab) || handover_is_changing(zab))
 		return;
-	target = find_relief(zab, zab->config.myid);
+	target = find_relief(zab, zab->config.myid, NULL);
 	zab_log(zab, LOG_LEVEL_WARN,
 		"this leader's disk is slow, %s: all writes wait for its tree's database",
 		target ? "so it hands over" : "but no follower can take over");
@@ -126,11 +135,38 @@ static void begin_if_unreadable(struct zab *zab)
 		return;
 	handover->is_unreadable = false;
 	handover->unreadable_rest_ms = zab->now_ms + UNREADABLE_REST_MS;
-	target = find_relief(zab, ZAB_NOBODY);
+	target = find_relief(zab, ZAB_NOBODY, NULL);
 	zab_log(zab, LOG_LEVEL_WARN, "this leader can't send its damaged data, %s",
 		target ? "so it hands over" : "and no follower can take over");
 	if (target)
 		begin(zab, target->sid, false);
+}
+
+/* An attempt that fails can pause the writes, so the attempts become rarer. */
+static void begin_if_memory_is_short(struct zab *zab)
+{
+	struct handover *handover = &zab->lead->handover;
+	const struct learner *target;
+
+	if (!zab->config.version || zab->now_ms < handover->memory_rest_ms ||
+	    !memory_needs_relief(zab))
+		return;
+	handover->memory_rest_ms = zab->now_ms + MEMORY_SEARCH_MS;
+	target = find_relief(zab, ZAB_NOBODY, memory_can_relieve);
+	if (!target)
+		return;
+	handover->memory_pause_ms =
+		number_min(number_max(2 * handover->memory_pause_ms, MEMORY_PAUSE_MIN_MS),
+			   MEMORY_PAUSE_MAX_MS);
+	handover->memory_rest_ms = zab->now_ms + handover->memory_pause_ms;
+	zab_log(zab, LOG_LEVEL_WARN,
+		"this leader is short of memory, so it hands over: the tree takes %lld of the %lld "
+		"MiB "
+		"that it may use here",
+		(long long)(zab->tree_size >> 20),
+		(long long)(zab->view.checkup.capacity.bulk_size_max >> 20));
+	zab->view.is_due = true; /* The learners need the capacity for memory_note_handover. */
+	begin(zab, target->sid, false);
 }
 
 /* A learner passes the request on, if its leader has shown that it knows handovers. */
@@ -200,6 +236,7 @@ bool handover_advance(struct zab *zab)
 	ASSERT(!zab->is_leaving);
 	begin_if_disk_is_slow(zab);
 	begin_if_unreadable(zab);
+	begin_if_memory_is_short(zab);
 	if (handover->phase == HANDOVER_NONE)
 		return false;
 	target = leader_find(zab, handover->link);
@@ -235,6 +272,7 @@ void handover_take_from_leader(struct zab *zab, const struct zab_packet *packet)
 	if (!zab->config.version || !members_is_voter(&zab->committed_members, target))
 		return;
 	if (packet->type == ZAB_HANDOVER) {
+		memory_note_handover(zab, zab->follow->leader);
 		follow_target(zab, target);
 	} else if (target == zab->config.myid && zab_rights(zab).stand == RIGHTS_STANDS_FIRST &&
 		   !slow_disk_declines(zab)) {

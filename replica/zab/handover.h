@@ -31,8 +31,8 @@
  *
  * A leader with a stalled tree hands over by itself (slow_disk.h), and does not wait for its
  * own log. It follows the target only when that log has drained, so it is no part of that quorum.
- * A leader also hands over if damage keeps it from synchronizing a learner. In both cases, it
- * chooses no follower that has reported damage.
+ * A leader also hands over if damage keeps it from synchronizing a learner, or if it is short of
+ * memory (memory.h). In all these cases, it chooses no follower that has reported damage.
  */
 struct zab;
 struct learner;
@@ -53,6 +53,8 @@ struct handover {
 	bool is_for_disk;
 	bool is_unreadable;        /* zab_note_unreadable was called. */
 	msec_t unreadable_rest_ms; /* Before this time, further calls are ignored. */
+	msec_t memory_rest_ms;     /* Before this time, a lack of memory causes no handover. */
+	msec_t memory_pause_ms;    /* between such attempts; it doubles with each one */
 };
 
 void handover_take_from_learner(struct zab *zab, const struct learner *learner,

@@ -4,6 +4,9 @@
 #include "replica/zab/lead.h"
 #include "replica/zab/quorum.h"
 #include "replica/zab/zab_impl.h"
+#include "src/base/number.h"
+
+enum { SHORT_SHARE = 8, GAIN_SHARE = 4, BRIEF_REST_MS = 10000, LONG_REST_MS = 3600 * 1000 };
 
 typedef int64_t limit_fn(const struct ensemble_capacity *capacity);
 
@@ -27,12 +30,13 @@ static int64_t limit_of(const struct zab *zab, const struct learner *learner, li
 				       : INT64_MAX;
 }
 
-static bool quorum_can_hold(const struct zab *zab, int64_t size, limit_fn *limit)
+static bool quorum_can_hold(const struct zab *zab, int64_t size, int64_t own_size, limit_fn *limit)
 {
 	struct zab_voters voters;
 
 	zab_voters_init(zab, &voters);
-	zab_voters_add(&voters, zab->config.myid);
+	if (own_size >= size)
+		zab_voters_add(&voters, zab->config.myid);
 	leader_for_each(zab, learner)
 	{
 		if (limit_of(zab, learner, limit) >= size)
@@ -45,13 +49,13 @@ static int64_t shared_limit(const struct zab *zab, int64_t own_size, limit_fn *l
 {
 	int64_t best = 0;
 
-	if (quorum_can_hold(zab, own_size, limit))
+	if (quorum_can_hold(zab, own_size, own_size, limit))
 		return own_size;
 	leader_for_each(zab, learner)
 	{
 		int64_t size = limit_of(zab, learner, limit);
 
-		if (size > best && quorum_can_hold(zab, size, limit))
+		if (size > best && quorum_can_hold(zab, size, own_size, limit))
 			best = size;
 	}
 	return best > 0 ? best : own_size;
@@ -67,6 +71,53 @@ struct ensemble_capacity zab_shared_capacity(const struct zab *zab, struct ensem
 	shared.size_max = shared_limit(zab, last_limit(&own), last_limit);
 	return shared.size_max == INT64_MAX ? own : shared;
 }
+
+/* ---- the handover ---- */
+
+void zab_set_tree_size(struct zab *zab, int64_t tree_size)
+{
+	zab->tree_size = tree_size;
+}
+
+static int64_t with_gain(int64_t size)
+{
+	return size + size / GAIN_SHARE;
+}
+
+static int64_t relief_size(const struct zab *zab)
+{
+	return with_gain(number_max(zab->view.checkup.capacity.bulk_size_max, zab->tree_size));
+}
+
+bool memory_needs_relief(const struct zab *zab)
+{
+	int64_t own_size = bulk_limit(&zab->view.checkup.capacity);
+
+	return zab->tree_size >= own_size - own_size / SHORT_SHARE &&
+	       quorum_can_hold(zab, relief_size(zab), own_size, bulk_limit);
+}
+
+/* A member that reports no capacity may have any amount of memory, so it is not chosen. */
+bool memory_can_relieve(const struct zab *zab, const struct learner *learner)
+{
+	const struct contact *contact = contacts_get(zab, learner->sid);
+
+	return zab->now_ms >= contact->memory_rest_ms &&
+	       contact->checkup.capacity.bulk_size_max >= relief_size(zab);
+}
+
+void memory_note_handover(struct zab *zab, int64_t leader)
+{
+	struct contact *contact = contacts_edit(zab, leader);
+	bool is_short;
+
+	if (!contact)
+		return;
+	is_short = bulk_limit(&contact->checkup.capacity) < with_gain(zab->tree_size);
+	contact->memory_rest_ms = zab->now_ms + (is_short ? LONG_REST_MS : BRIEF_REST_MS);
+}
+
+/* ---- the history ---- */
 
 void zab_limit_history(struct zab *zab, size_t size_max)
 {

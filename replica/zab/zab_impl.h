@@ -77,6 +77,7 @@ struct zab {
 
 	/* This state is lost at a restart, and survives a role. */
 	struct history history;  /* the end of the log, with what is not durable yet */
+	int64_t tree_size;       /* See zab_set_tree_size. */
 	size_t history_cut_size; /* The memory budget lowers history_size_max by this much. */
 	struct spool txns;       /* the blobs of what a leader sends */
 	zxid_t committed;

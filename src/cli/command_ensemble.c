@@ -96,7 +96,18 @@ int command_status(struct shell *shell, const struct arguments *arguments)
 
 /* ---- handover ---- */
 
-/* The follower that can take over and has most; ENSEMBLE_NOT_KNOWN if there is none. */
+/* A member that is short of memory would soon hand over again. */
+static bool is_better_target(const struct ensemble_member *member,
+			     const struct ensemble_member *best)
+{
+	bool is_short = ensemble_has_warning(&member->checkup, "memory");
+
+	if (is_short != ensemble_has_warning(&best->checkup, "memory"))
+		return !is_short;
+	return member->zxid >= best->zxid;
+}
+
+/* The best follower that can take over; ENSEMBLE_NOT_KNOWN if there is none. */
 static int64_t choose_target(const struct ensemble_view *view)
 {
 	const struct ensemble_member *best = NULL;
@@ -106,7 +117,7 @@ static int64_t choose_target(const struct ensemble_view *view)
 		const struct ensemble_member *member = &view->members[i];
 
 		if (ensemble_can_hand_over(view, member->sid, why) &&
-		    (!best || member->zxid >= best->zxid))
+		    (!best || is_better_target(member, best)))
 			best = member;
 	}
 	return best ? best->sid : ENSEMBLE_NOT_KNOWN;

@@ -54,6 +54,7 @@ cluster_tests += \
 	%D%/test-zab-identity \
 	%D%/test-zab-lines \
 	%D%/test-zab-masters \
+	%D%/test-zab-memory \
 	%D%/test-zab-severed \
 	%D%/test-zab-view
 t_unit_zab_test_election_world_CPPFLAGS = $(mutable)
