@@ -75,8 +75,8 @@ test_expect_success "/proc/meminfo has a container's limit, but memoryLimitMb ov
 	limit_becomes one 176 && stop_zkfsd one
 '
 
-# The sizes are above the new limit, within 16 MiB of the whole budget, and above that, as with swap.
-for mib in 70 80 110
+# The sizes are above the new limit, just below the whole budget, and above that, as with swap.
+for mib in 70 90 110
 do
 	test_expect_success RELEASED "a tree of $mib MiB from 1.2.0 keeps its creates under memory.high" '
 		rm -r one && write_zoo_cfg one && set_limit one memory.max 192 &&
