@@ -31,3 +31,5 @@ commit_fixture = %D%/commit-fixture.c %D%/commit-fixture.h
 t_unit_fs_test_fs_commit_SOURCES = %D%/test-fs-commit.c $(commit_fixture)
 t_unit_fs_test_fs_commit_failures_SOURCES = %D%/test-fs-commit-failures.c $(commit_fixture)
 t_unit_fs_test_fs_commit_names_SOURCES = %D%/test-fs-commit-names.c $(commit_fixture)
+
+t_unit_fs_test_fs_znode_SOURCES = %D%/test-fs-znode.c %D%/znode-fixture.c %D%/znode-fixture.h
