@@ -27,8 +27,9 @@ int http_front_port(const struct http_front *front);
 /* On any thread: how many came without TLS. */
 uint64_t http_front_insecure_count(const struct http_front *front);
 /*
- * Visitors come in. 0, or a negative errno. The daemon's thread counts its new connections in
- * taken_count. Both must outlive the front.
+ * Begin to accept connections, and pass them to the daemon. Return 0 or a negative errno.
+ * taken_count is the number of connections that the daemon has taken; its thread increments it.
+ * Free the daemon and taken_count only after http_front_close.
  */
 int http_front_start(struct http_front *front, struct MHD_Daemon *daemon,
 		     const _Atomic int64_t *taken_count);
