@@ -110,4 +110,10 @@ test_expect_success 'endless changes do not prevent a run' - <<\EOT
 	wait_for 20 'test "$(wc -l <a/runs)" -ge 2'
 EOT
 
+# User-mode QEMU refuses this call. Only the first process makes it, and tolerates a failure.
+test_expect_success STRACE 'a wait needs no subreaper' '
+	ASAN_OPTIONS=detect_leaks=0 strace -f -o trace -e trace=prctl zkrun wait m1 &&
+	test_equal 1 "$(grep -c PR_SET_CHILD_SUBREAPER trace)"
+'
+
 test_done

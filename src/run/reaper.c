@@ -346,13 +346,14 @@ static void allow_suspension(void)
 static int prepare(struct reaper *reaper)
 {
 	const struct run_options *options = reaper->options;
+	bool adopts = options->verb == RUN_LOCK || options->verb == RUN_REGISTER;
 	int error = message_open(reaper->task_fds);
 
 	if (error)
 		return error;
 	reaper->command.failure_fd = reaper->task_fds[1];
 	if (proc_set_name(options->argv, REAPER_NAME) < 0 ||
-	    prctl(PR_SET_CHILD_SUBREAPER, options->verb != RUN_WATCH) < 0)
+	    (adopts && prctl(PR_SET_CHILD_SUBREAPER, 1) < 0))
 		return -errno;
 	allow_suspension();
 	return task_start(options, reaper->task_fds[1]);
