@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -131,8 +132,11 @@ int main(int argc, char **argv)
 	struct fs_options options = {0};
 	struct error why;
 	bool done = false;
-	int status = prepare(&options, argc, argv, &done, &why);
+	int status;
 
+	/* With this variable, libfuse 3.18 would call the handlers on threads of its own. */
+	(void)unsetenv("FUSE_URING_ENABLE"); /* the name is valid */
+	status = prepare(&options, argc, argv, &done, &why);
 	if (status)
 		fprintf(stderr, "zkfs: %s\n", why.text);
 	else if (!done)
