@@ -204,9 +204,9 @@ runs () {
 
 use_release 0.1.0
 test_expect_success RELEASED 'Downgrade to 0.1.0, and Upgrade' '
-	follow Downgrade 1 &&
+	follow "Return to 0.1.0" &&
 	install "$release_dir/zkfsd" 1 &&
-	follow Downgrade 2 &&
+	on 1 "zkServer.sh start; until zkServer.sh status; do sleep 1; done" &&
 	runs 1 "$release_dir/zkfsd" &&
 	zk_at 1 set /value friday &&
 	install "$builddir/zkfsd" 1 &&

@@ -519,7 +519,7 @@ use_release 1.0.0
 
 test_expect_success RELEASED_SOURCE 'Upgrade from 1.0.0 without TLS, and grow as zkfs-init says' - <<\EOT
 	secure= && run_in_place &&
-	each_node 'operate Upgrade 3 $node && runs_installed_programs $node && all_is_well' &&
+	each_node 'operate "Nodes of 1.0.0" 1 $node && runs_installed_programs $node && all_is_well' &&
 	operate "Renew a certificate" &&
 	zkcli_options= && all_is_well && at zk1 zkcli status &&
 	line=$(admin "zkfs-init --add zk4" | sed -n 's/^Add the line \([^ ]*\) .*/\1/p') &&
@@ -545,7 +545,7 @@ EOT
 
 test_expect_success RELEASED_SOURCE 'the nodes of 1.0.0 are installed, and their ensemble can grow' - <<\EOT
 	test_fails_with "has already run in /srv/zk1" admin "scp -rp zk1 root@zk1: && ssh root@zk1 zkfs-install zk1" &&
-	each_node 'operate Upgrade 3 $node && server_is_confined $node && all_is_well' &&
+	each_node 'operate "Nodes of 1.0.0" 1 $node && server_is_confined $node && all_is_well' &&
 	operate "Renew a certificate" &&
 	zkcli_options= &&
 	at zk1 "zkcli status && zkcli -client-configuration /srv/zk1/client.properties -server zk1:2281 status" &&
