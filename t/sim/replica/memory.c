@@ -21,7 +21,8 @@ void whole_memory_plan(struct whole_replica *replica)
 	plan.unapplied_size_max = (size_t)sim_between(&host->chance, 1, QUEUE_SIZE_MAX);
 	plan.cache_size_max = (size_t)sim_between(&host->chance, 1, QUEUE_SIZE_MAX);
 	replica_set_checkup(replica->replica,
-			    &(struct ensemble_checkup){.capacity = plan.capacity});
+			    &(struct ensemble_checkup){.freshness = ENSEMBLE_CURRENT,
+						       .capacity = plan.capacity});
 	replica_limit_memory(replica->replica, plan);
 }
 
