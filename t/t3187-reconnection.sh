@@ -220,6 +220,22 @@ test_expect_success 'without a history, the mount compares everything' '
 	test "$(requests f)" -gt 500 && umount_zkfs f
 '
 
+# The names are newer than the mount's list of the directory, and the kernel drops their inodes.
+test_expect_success ROOT 'it also finds the deletion of a file whose inode is forgotten' '
+	cli create /late && mount_zkfs n timeout=120 "$(cat "$way/addr")" &&
+	cli create /late/old && sync n && ls n/late && watch late -e create,delete n/late &&
+	touch n/late/own &&
+	lines "create /late/gone" "create /late/again" "create /late/stays" "create /late/early" | cli &&
+	wait_for 30 "test \$(grep -c CREATE late) = 5" &&
+	mount -i -n -o remount "$PWD/n" && wait_for 10 "test \$(status_of n inodes) -lt 5" &&
+	cli delete /late/early && wait_for 30 "grep DELETE late" && disconnect n &&
+	lines "delete /late/gone" "delete /late/own" "delete /late/again" "create /late/again" | cli &&
+	reconnect n && has_walked n && disconnect n && reconnect n && after_a_marker late n/late &&
+	sed "1,6d; s/,.* / /; s, n/late/, ," late.before | sort >actual &&
+	lines "CREATE again" "DELETE again" "DELETE gone" "DELETE own" >expected &&
+	test_cmp expected actual && umount_zkfs n
+'
+
 sync_follower () {
 	(server_addr=$(address_of "$follower") && cli sync /)
 }

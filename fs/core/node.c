@@ -285,6 +285,9 @@ void node_table_init(struct fs *fs)
 
 static void remove_node(struct fs *fs, struct node *node)
 {
+	if (fs->on_forgetting && node->attached &&
+	    (node->kind == NODE_FILE || node->kind == NODE_DIR))
+		fs->on_forgetting(fs, bytes_of_text(node->path), node->czxid);
 	detach(fs, node);
 	map_remove(&fs->nodes.by_id, &node->slot.by_id);
 	node_free(fs, node);

@@ -190,6 +190,8 @@ struct node *node_restore(struct fs *fs, struct node_slot *slot)
 
 void node_free_bare(struct fs *fs, struct node_slot *slot)
 {
+	if (fs->on_forgetting)
+		fs->on_forgetting(fs, map_entry_key(&slot->by_key), bare_of(slot)->czxid);
 	map_remove(&fs->nodes.by_id, &slot->by_id);
 	map_remove(&fs->nodes.by_key, &slot->by_key);
 	node_leave_parent(fs, bare_of(slot)->parent_nodeid);

@@ -155,6 +155,8 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 		stat = &as_written;
 	if (kind != ZK_EVENT_NODE_DATA_CHANGED)
 		inject_own(fs, path, kind == ZK_EVENT_NODE_CREATED);
+	if (kind == ZK_EVENT_NODE_DELETED)
+		compare_drop_forgotten(fs->change->compare, path);
 	compare_own(fs->change->compare, kind, path, stat);
 	former_tell(fs, kind, path);
 	drop_differences(fs, own, kind, path);
@@ -295,6 +297,8 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		return;
 	}
 	compare_event(fs->change->compare, zxid);
+	if (type == ZK_EVENT_NODE_DELETED)
+		compare_drop_forgotten(fs->change->compare, path);
 	if ((type == ZK_EVENT_NODE_CREATED || type == ZK_EVENT_NODE_DELETED) &&
 	    !fs_is_root(fs, path))
 		listing_event(fs, path, type == ZK_EVENT_NODE_CREATED);
@@ -392,6 +396,11 @@ static void on_detaching(struct fs *fs, struct node *node)
 	compare_detaching(fs->change->compare, node);
 }
 
+static void on_forgetting(struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	compare_forgetting(fs->change->compare, path, czxid);
+}
+
 static void on_relisting(struct fs *fs, struct znode *znode)
 {
 	compare_relisting(fs->change->compare, znode);
@@ -407,6 +416,7 @@ struct change *change_new(struct fs *fs)
 	change->moves = moves_new(fs);
 	fs->on_retyped = change_retype;
 	fs->on_detaching = on_detaching;
+	fs->on_forgetting = on_forgetting;
 	fs->znodes.on_relisting = on_relisting;
 	fs->znodes.on_attrs = change_raise_found_attrs;
 	fs->znodes.on_answered = on_answered;
@@ -420,6 +430,7 @@ void change_free(struct change *change)
 	if (!change)
 		return;
 	change->fs->on_detaching = NULL;
+	change->fs->on_forgetting = NULL;
 	change->fs->znodes.on_relisting = NULL;
 	while ((entry = map_first(&change->own))) {
 		struct own *own = map_item(entry, struct own, by_path);

@@ -76,6 +76,7 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
 	if (name_is_contender(zk_path_name(path)))
 		return;
 	compare_deleted(fs->change->compare, path);
+	compare_drop_forgotten(fs->change->compare, path);
 	if (node)
 		node_hold(node);
 	if (parent) {

@@ -151,6 +151,7 @@ static void visit_next_node(struct compare *compare)
 	const struct node *node = entry ? node_of_slot(compare->fs, node_slot_at(entry)) : NULL;
 
 	if (!node || node->nodeid >= compare->end_nodeid) {
+		compare_add_forgotten(compare);
 		end_visits(compare);
 		return;
 	}
@@ -453,6 +454,7 @@ struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, 
 	list_init(&compare->asked);
 	list_init(&compare->names);
 	map_init(&compare->old_lists);
+	map_init(&compare->forgotten);
 	path_ring_init(&compare->deleted);
 	map_init(&compare->own);
 	map_init(&compare->told);
@@ -469,6 +471,7 @@ void compare_free(struct compare *compare)
 	list_for_each_safe (&compare->waiting, at)
 		compare_item_free(list_item(at, struct compare_item, link));
 	map_release(&compare->old_lists);
+	compare_release_forgotten(compare);
 	path_ring_release(&compare->deleted);
 	map_release(&compare->own);
 	map_release(&compare->told);

@@ -56,6 +56,10 @@ void compare_event(struct compare *compare, zxid_t zxid);
 /* A node is about to be detached, or a list to be replaced, perhaps before it is compared. */
 void compare_detaching(struct compare *compare, const struct node *node);
 void compare_relisting(struct compare *compare, const struct znode *znode);
+/* The node of an existing znode is about to be freed. The latest COMPARE_NOTES_MAX are compared. */
+void compare_forgetting(struct compare *compare, struct bytes path, zxid_t czxid);
+/* That znode is known to be deleted. */
+void compare_drop_forgotten(struct compare *compare, struct bytes path);
 
 /* Whether no comparison is under way. */
 bool compare_is_complete(const struct compare *compare);

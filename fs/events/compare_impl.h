@@ -10,9 +10,10 @@
 /*
  * The parts behind fs/events/compare.h; each uses those below it:
  *
- *	compare.c        which paths are compared, and when
- *	compare_names.c  the names of a directory, against its old list
- *	compare_path.c   what the answer about one path means
+ *	compare.c            which paths are compared, and when
+ *	compare_names.c      the names of a directory, against its old list
+ *	compare_forgotten.c  the names that have neither a node nor an old list
+ *	compare_path.c       what the answer about one path means
  */
 enum compare_phase {
 	COMPARE_COMPLETE,
@@ -68,6 +69,7 @@ struct compare {
 
 	struct map old_lists; /* this and the next: see compare_names.c */
 	struct list names;
+	struct map forgotten; /* see compare_forgotten.c */
 
 	struct path_ring deleted; /* the ends that were told */
 	struct map own;           /* notes of own writes during a comparison */
@@ -93,6 +95,12 @@ void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes
 bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path);
 
 void compare_clear_notes(struct map *notes);
+
+/* ---- compare_forgotten.c ---- */
+
+/* Make an item for each of those names. */
+void compare_add_forgotten(struct compare *compare);
+void compare_release_forgotten(struct compare *compare);
 
 /* ---- compare_names.c ---- */
 

@@ -5,6 +5,7 @@ fs_libfs_a_SOURCES += \
 	%D%/change_raise.c \
 	%D%/command.c %D%/command.h \
 	%D%/compare.c %D%/compare.h \
+	%D%/compare_forgotten.c \
 	%D%/compare_impl.h \
 	%D%/compare_names.c \
 	%D%/compare_path.c \
