@@ -61,6 +61,11 @@ test_expect_success 'a failure changes nothing' - <<\EOT
 	changes_nothing "is damaged" PATH="$PWD/damaging:$PATH"
 EOT
 
+test_expect_success 'a verification that the kernel kills is not called damage' - <<\EOT
+	sed -i 's/truncate.*/kill -s KILL $$/' damaging/zkfsd &&
+	changes_nothing "lack of memory; nothing was removed" PATH="$PWD/damaging:$PATH"
+EOT
+
 is_overdue () {
 	zkcli -server "$server_addr" status | grep "backup is overdue"
 }

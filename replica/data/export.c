@@ -43,7 +43,7 @@ static int check_store_exists(const struct config *config, struct error *ret_err
 	return error;
 }
 
-static int open_export(struct export *export, const struct config *config, struct error *ret_error)
+static int open_store(struct export *export, const struct config *config, struct error *ret_error)
 {
 	const struct store_options options = {
 		.data_dir = config->data_dir,
@@ -58,11 +58,23 @@ static int open_export(struct export *export, const struct config *config, struc
 		/* Nothing is written but what a start tidies up, so there is nothing to tell. */
 		error = store_open(&options, &(struct store_events){0}, export, &export->store,
 				   ret_error);
+	return error;
+}
+
+static int check_not_given_up(const struct export *export, struct error *ret_error)
+{
+	if (standing_traits(store_state(export->store)->standing).is_given_up)
+		return store_quarantine_refuse(export->config->data_dir, ret_error);
+	return 0;
+}
+
+static int open_export(struct export *export, const struct config *config, struct error *ret_error)
+{
+	int error = open_store(export, config, ret_error);
+
 	if (!error)
 		error = recovery_read(export->store, config, &export->data, ret_error);
-	if (!error && standing_traits(store_state(export->store)->standing).is_given_up)
-		error = store_quarantine_refuse(config->data_dir, ret_error);
-	return error;
+	return error ? error : check_not_given_up(export, ret_error);
 }
 
 static void close_export(struct export *export)
@@ -72,19 +84,14 @@ static void close_export(struct export *export)
 }
 
 /* The counts are those at the last logged zxid, so the tail is applied to the tree. */
-static int summarize(struct export *export, struct export_summary *ret_summary,
+static int summarize(struct export *export, struct data_summary *ret_summary,
 		     struct error *ret_error)
 {
 	int error = recovery_apply_tail(&export->data, ret_error);
 
-	if (error)
-		return error;
-	*ret_summary = (struct export_summary){
-		.zxid = store_state(export->store)->logged_zxid,
-		.znode_count = tree_znode_count(export->data.tree),
-		.session_count = tree_session_count(export->data.tree),
-	};
-	return 0;
+	if (!error)
+		*ret_summary = data_summary_of_tree(export->data.tree);
+	return error;
 }
 
 /* ---- files ---- */
@@ -309,7 +316,7 @@ static int check_standing(const struct export *export, struct error *ret_error)
 }
 
 int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct export_summary *ret_summary, struct error *ret_error)
+		struct data_summary *ret_summary, struct error *ret_error)
 {
 	bool is_one = strcmp(data_dir, log_dir) == 0;
 	struct export export;
@@ -331,14 +338,27 @@ int export_data(const struct config *config, const char *data_dir, const char *l
 	return error;
 }
 
-int export_verify(const struct config *config, struct export_summary *ret_summary,
+int export_verify(const struct config *config, struct data_summary *ret_summary,
 		  struct error *ret_error)
 {
+	char *data = data_dir_databases(config->data_dir);
+	char *log = data_dir_databases(config->data_log_dir);
+	const struct store_files files = {.data = data,
+					  .log = log,
+					  .is_locked = true,
+					  .may_be_given_up = true,
+					  .accepts_copy = true};
+	const struct data_summary_options options = {.extended_types = config->extended_types};
 	struct export export;
-	int error = open_export(&export, config, ret_error);
+	int error = open_store(&export, config, ret_error);
 
 	if (!error)
-		error = summarize(&export, ret_summary, ret_error);
+		error = data_summary_of_store(export.store, &files, &options, ret_summary,
+					      ret_error);
+	if (!error)
+		error = check_not_given_up(&export, ret_error);
 	close_export(&export);
+	free(log);
+	free(data);
 	return error;
 }

@@ -2,6 +2,7 @@
 #define REPLICA_IO_EXPORT_H
 
 #include "replica/config/configuration.h"
+#include "replica/data/data_summary.h"
 #include "replica/store/store.h"
 #include "replica/tree/tree.h"
 #include "src/zk/zxid.h"
@@ -14,17 +15,11 @@
  * data_dir/version-2 and log_dir/version-2 must be empty or missing; each is there as a whole or
  * not at all, that of data_dir last.
  */
-struct export_summary {
-	zxid_t zxid; /* the last transaction, the log's included */
-	size_t znode_count;
-	size_t session_count;
-};
-
 int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct export_summary *ret_summary, struct error *ret_error);
+		struct data_summary *ret_summary, struct error *ret_error);
 
-/* Only read it all: whether it is whole. */
-int export_verify(const struct config *config, struct export_summary *ret_summary,
+/* Only check that all of it can be read. This does not load the tree (data_summary.h). */
+int export_verify(const struct config *config, struct data_summary *ret_summary,
 		  struct error *ret_error);
 
 #endif

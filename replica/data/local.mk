@@ -2,6 +2,7 @@ noinst_LIBRARIES += replica/data/libdata.a
 replica_data_libdata_a_SOURCES = \
 	%D%/backup_at.c %D%/backup_at.h \
 	%D%/backup_tree.c %D%/backup_tree.h \
+	%D%/data_summary.c %D%/data_summary.h \
 	%D%/export.c %D%/export.h \
 	%D%/import.c %D%/import.h \
 	%D%/live_copy.c %D%/live_copy.h \

@@ -136,18 +136,26 @@ static int load_session(session_id_t id, int32_t timeout_ms, void *data)
 	return tree_load_session(recovery->tree, id, timeout_ms);
 }
 
+int recovery_check_digest(zxid_t zxid, uint64_t row_count, uint64_t computed, uint64_t stored,
+			  struct error *ret_error)
+{
+	/* A new store has no rows, and nobody has computed a digest for it. */
+	if (row_count == 0 || computed == stored)
+		return 0;
+	return error_set(ret_error, -EBADMSG,
+			 "the tree at zxid 0x%" PRIx64 " has digest %" PRIu64 ", not %" PRIu64
+			 " as was stored with it: the database is damaged",
+			 (uint64_t)zxid, computed, stored);
+}
+
 static int finish_tree(zxid_t zxid, uint64_t digest, struct error *why, void *data)
 {
 	struct recovery *recovery = data;
+	int error = recovery_check_digest(zxid, recovery->row_count, tree_digest(recovery->tree),
+					  digest, why);
 
-	/* A new store has no rows, and nobody has computed a digest for it. */
-	if (recovery->row_count > 0 && tree_digest(recovery->tree) != digest) {
-		(void)snprintf(why->text, sizeof(why->text),
-			       "the tree at zxid 0x%" PRIx64 " has digest %" PRIu64 ", not %" PRIu64
-			       " as was stored with it: the database is damaged",
-			       (uint64_t)zxid, tree_digest(recovery->tree), digest);
-		return -EBADMSG;
-	}
+	if (error)
+		return error;
 	tree_set_zxid(recovery->tree, zxid);
 	tree_recount_quotas(recovery->tree);
 	recovery->tree_ms = msec_monotonic();
@@ -173,7 +181,7 @@ static int keep_history(zxid_t zxid, struct bytes txn, struct error *why, void *
 	return keep_txn(zxid, txn, true, why, data);
 }
 
-static int refuse_txn(zxid_t zxid, struct error *why)
+int recovery_refuse_txn(zxid_t zxid, struct error *why)
 {
 	(void)snprintf(why->text, sizeof(why->text),
 		       "the transaction 0x%" PRIx64 " in the log can't be applied: it is damaged",
@@ -187,7 +195,7 @@ static int recover_log(const struct recovery *recovery, struct replica *replica,
 		const struct recovery_txn *at = &recovery->log[i];
 
 		if (replica_recover(replica, at->zxid, blob_bytes(at->txn)) < 0)
-			return refuse_txn(at->zxid, why);
+			return recovery_refuse_txn(at->zxid, why);
 	}
 	return 0;
 }
@@ -261,7 +269,7 @@ static int replay_or_keep(zxid_t zxid, struct bytes txn, bool committed, struct 
 
 	if (recovery->keeps_tail && !committed)
 		return keep_txn(zxid, txn, committed, why, data);
-	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : refuse_txn(zxid, why);
+	return replay_txn(&recovery->replay, zxid, txn) == 0 ? 0 : recovery_refuse_txn(zxid, why);
 }
 
 static const struct store_loader offline_loader = {
@@ -316,7 +324,7 @@ int recovery_apply_tail(struct recovery_data *data, struct error *ret_error)
 	replay_init(&replay, data->tree);
 	for (size_t i = 0; !error && i < data->tail_count; i++)
 		if (replay_txn(&replay, data->tail[i].zxid, blob_bytes(data->tail[i].txn)) < 0)
-			error = refuse_txn(data->tail[i].zxid, ret_error);
+			error = recovery_refuse_txn(data->tail[i].zxid, ret_error);
 	replay_release(&replay);
 	return error;
 }

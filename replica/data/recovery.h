@@ -27,6 +27,12 @@ int recovery_run(struct store *store, const struct config *config, struct metric
 int recovery_check_state(const struct store_state *state, const struct config *config,
 			 struct error *ret_error);
 
+/* Return -EBADMSG if the digest of row_count znodes is not the stored one. */
+int recovery_check_digest(zxid_t zxid, uint64_t row_count, uint64_t computed, uint64_t stored,
+			  struct error *ret_error);
+/* Return -EBADMSG for a transaction that can't be replayed. */
+int recovery_refuse_txn(zxid_t zxid, struct error *why);
+
 /*
  * For commands that don't serve: the tree with all that is known to be committed, which for a
  * standalone is the whole log, and the transactions behind it. The store must not be loaded yet.

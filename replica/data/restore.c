@@ -222,7 +222,7 @@ static int prepare(const struct config *config, const struct restore_request *re
 	report->zxid = tree_zxid(source.tree);
 	report->last_zxid = source.last_zxid;
 	report->flaw = source.flaw;
-	report->time_ms = restore_source_time_ms(&source);
+	report->time_ms = data_summary_of_tree(source.tree).newest_ms;
 	report->znode_count = tree_znode_count(source.tree);
 	report->session_count = tree_session_count(source.tree);
 	known = number_max(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));

@@ -47,6 +47,7 @@ struct reading {
 	struct store_files files;
 	const struct config *own; /* whose files they are; NULL for the source of a restore */
 	bool extended_types;
+	bool needs_tree; /* Otherwise, the summary is enough. */
 };
 
 /* A copy of last-logged shows that the log's directory was copied, even without a segment. */
@@ -77,7 +78,8 @@ static void advise_salvage(const struct reading *reading, const struct store_dir
 static int load_consistent(struct store_reader *reader, const struct reading *reading,
 			   struct restore_source *ret_source, struct error *ret_error)
 {
-	struct tree *tree;
+	const struct data_summary_options options = {.extended_types = reading->extended_types};
+	struct restore_source source = {0};
 	int error = store_reader_open(reader, &reading->files, ret_error);
 
 	if (!error && store_reader_is_empty_member(reader))
@@ -85,15 +87,17 @@ static int load_consistent(struct store_reader *reader, const struct reading *re
 				  "%s has no data: its server has not received any from its "
 				  "ensemble",
 				  reading->files.data);
-	if (!error)
-		error = recovery_read_whole(reader, reading->extended_types, &tree, ret_error);
-	if (!error)
-		*ret_source = (struct restore_source){
-			.tree = tree,
-			.epoch = reader->state.accepted_epoch,
-			.last_zxid = store_position_of_copy(&reader->dir, &reader->state),
-		};
-	return error;
+	if (!error && reading->needs_tree)
+		error = recovery_read_whole(reader, reading->extended_types, &source.tree,
+					    ret_error);
+	else if (!error)
+		error = data_summary_of_reader(reader, &options, &source.summary, ret_error);
+	if (error)
+		return error;
+	source.epoch = reader->state.accepted_epoch;
+	source.last_zxid = store_position_of_copy(&reader->dir, &reader->state);
+	*ret_source = source;
+	return 0;
 }
 
 static bool load_live_copy(const struct reading *reading, const struct error *flaw,
@@ -142,6 +146,7 @@ int restore_source_load_own(const struct config *config, const struct store_file
 		.files = *files,
 		.own = config,
 		.extended_types = config->extended_types,
+		.needs_tree = true,
 	};
 
 	return load_files(&reading, ret_source, ret_error);
@@ -166,16 +171,14 @@ static char *log_place_of(const char *path, const struct config *config)
 	return mem_strdup(path);
 }
 
-static int load_store(const char *path, const struct config *config, bool extended_types,
+static int load_store(const char *path, const struct config *config, struct reading reading,
 		      struct restore_source *ret_source, struct error *ret_error)
 {
 	char *log = log_place_of(path, config);
-	struct reading reading = {
-		.files = {.data = path, .log = log},
-		.extended_types = extended_types,
-	};
-	int error = load_files(&reading, ret_source, ret_error);
+	int error;
 
+	reading.files = (struct store_files){.data = path, .log = log};
+	error = load_files(&reading, ret_source, ret_error);
 	free(log);
 	return error;
 }
@@ -193,18 +196,19 @@ static int load_apache(const char *path, const struct config *config, bool exten
 	return error;
 }
 
-int restore_source_load(const char *path, const struct config *config,
-			struct restore_source *ret_source, struct error *ret_error)
+static int read_source(const char *path, const struct config *config, bool needs_tree,
+		       struct restore_source *ret_source, struct error *ret_error)
 {
 	bool extended_types = !config || config->extended_types;
+	const struct reading reading = {.extended_types = extended_types, .needs_tree = needs_tree};
 	char *databases = data_dir_databases(path);
 	int error;
 
 	if (disk_exists_in(databases, "state.db") ||
 	    (disk_exists(databases) && !disk_exists_in(path, "version-2")))
-		error = load_store(databases, config, extended_types, ret_source, ret_error);
+		error = load_store(databases, config, reading, ret_source, ret_error);
 	else if (disk_exists_in(path, "state.db"))
-		error = load_store(path, config, extended_types, ret_source, ret_error);
+		error = load_store(path, config, reading, ret_source, ret_error);
 	else if (disk_exists_in(path, "incomplete-backup"))
 		error = error_set(ret_error, -ENOENT, "%s holds a backup that did not finish",
 				  path);
@@ -214,19 +218,21 @@ int restore_source_load(const char *path, const struct config *config,
 	return error;
 }
 
-/* Every start of a server writes the znode of the configuration, so that one tells nothing. */
-msec_t restore_source_time_ms(const struct restore_source *source)
+int restore_source_load(const char *path, const struct config *config,
+			struct restore_source *ret_source, struct error *ret_error)
 {
-	const struct tree *tree = source->tree;
-	const struct znode *config = tree_find(tree, bytes_of_text(TREE_CONFIG_PATH));
-	msec_t newest_ms = 0;
+	return read_source(path, config, true, ret_source, ret_error);
+}
 
-	for (const struct znode *at = tree_walk_next(tree, NULL); at;
-	     at = tree_walk_next(tree, at)) {
-		msec_t time_ms = znode_stored_stat(at).mtime;
+int restore_source_summarize(const char *path, struct restore_source *ret_source,
+			     struct error *ret_error)
+{
+	int error = read_source(path, NULL, false, ret_source, ret_error);
 
-		if (at != config && time_ms > newest_ms)
-			newest_ms = time_ms;
-	}
-	return newest_ms;
+	if (error || !ret_source->tree)
+		return error;
+	ret_source->summary = data_summary_of_tree(ret_source->tree);
+	tree_free(ret_source->tree);
+	ret_source->tree = NULL;
+	return 0;
 }

@@ -5,13 +5,15 @@
 #include <stdint.h>
 
 #include "replica/config/configuration.h"
+#include "replica/data/data_summary.h"
 #include "replica/store/store_reader.h"
 #include "replica/tree/tree.h"
 
 /* What --restore, --recover and --verify read, as a whole and without changing it. */
 struct restore_source {
-	struct tree *tree; /* with every transaction that the source has logged */
-	int64_t epoch;     /* the highest that the source knows */
+	struct tree *tree;           /* with every transaction that the source has logged */
+	struct data_summary summary; /* Only restore_source_summarize sets it. */
+	int64_t epoch;               /* the highest that the source knows */
 	zxid_t last_zxid;  /* If the tree ends before it, the writes up to here are missing. */
 	struct error flaw; /* Why it had to be read as a live copy (live_copy.h), or empty. */
 };
@@ -36,7 +38,11 @@ int restore_source_load(const char *path, const struct config *config,
 int restore_source_load_own(const struct config *config, const struct store_files *files,
 			    struct restore_source *ret_source, struct error *ret_error);
 
-/* When the newest znode was written; 0 if none was. */
-msec_t restore_source_time_ms(const struct restore_source *source);
+/*
+ * Like restore_source_load without a configuration, but return the summary instead of the tree.
+ * Only Apache's files and a live copy whose files contradict each other need memory for the tree.
+ */
+int restore_source_summarize(const char *path, struct restore_source *ret_source,
+			     struct error *ret_error);
 
 #endif

@@ -76,3 +76,14 @@ void process_look(struct monitor_process *process)
 	process->cpu_ms = ms_of(&usage.ru_utime) + ms_of(&usage.ru_stime);
 	look_at_memory(process);
 }
+
+/* Without a writable /proc, the kernel chooses by size. */
+void process_yield_memory(void)
+{
+	int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)dprintf(fd, "1000");
+	(void)close(fd);
+}

@@ -14,4 +14,7 @@ void process_look(struct monitor_process *process);
 /* The bytes of the files in a directory; files may come and go meanwhile. */
 long long process_directory_size(const char *path);
 
+/* When memory runs out, let the kernel kill this process rather than a server beside it. */
+void process_yield_memory(void);
+
 #endif

@@ -64,6 +64,12 @@ bool tree_name_is_valid(struct bytes name)
 	       !memchr(name.data, '\0', size);
 }
 
+bool tree_path_ends_in_name(struct bytes path)
+{
+	return bytes_size(path) > 0 && *(const char *)path.data == '/' &&
+	       tree_name_is_valid(zk_path_name(path));
+}
+
 bool tree_is_permanent(const struct tree *tree, const struct znode *znode)
 {
 	return znode == tree->root ||

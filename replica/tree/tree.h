@@ -113,6 +113,8 @@ size_t tree_acls_footprint(const struct tree *tree);
  * name, because Apache's servers before 3.5 allowed more.
  */
 bool tree_name_is_valid(struct bytes name);
+/* Whether the path is absolute, and its last component is such a name. */
+bool tree_path_ends_in_name(struct bytes path);
 
 /* NULL if it isn't there. Valid until the next change. */
 const struct znode *tree_find(const struct tree *tree, struct bytes path);

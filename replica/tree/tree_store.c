@@ -129,7 +129,7 @@ static int load_new(struct tree *tree, const struct znode_key *key, const struct
 	struct znode *parent;
 
 	/* With the parent's path all of it is valid. */
-	if (*(const char *)row->path.data != '/' || !tree_name_is_valid(zk_path_name(row->path)))
+	if (!tree_path_ends_in_name(row->path))
 		return -EBADMSG;
 	parent = find_place(tree, row->path);
 	if (!parent)

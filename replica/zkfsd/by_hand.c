@@ -23,6 +23,7 @@
 #include "replica/store/store_backup.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_replace.h"
+#include "replica/system/process.h"
 #include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
 #include "src/base/disk.h"
@@ -82,7 +83,7 @@ static int run(command_fn *command, struct arguments arguments, const char *conf
 	return status;
 }
 
-static void say(const char *what, const struct export_summary *summary)
+static void say(const char *what, const struct data_summary *summary)
 {
 	printf("%s: %zu znodes and %zu sessions, up to zxid 0x%" PRIx64 "\n", what,
 	       summary->znode_count, summary->session_count, (uint64_t)summary->zxid);
@@ -93,7 +94,7 @@ static int verify(const struct config *config, const struct arguments *arguments
 {
 	char *databases = data_dir_databases(config->data_dir);
 	char *log = data_dir_databases(config->data_log_dir);
-	struct export_summary summary = {0};
+	struct data_summary summary = {0};
 	int error = export_verify(config, &summary, ret_error);
 
 	if (!error) {
@@ -134,15 +135,11 @@ static int verify_source(const char *name)
 	int error;
 
 	log_set_level(LOG_LEVEL_WARN);
-	error = restore_source_load(path, NULL, &source, &why);
+	error = restore_source_summarize(path, &source, &why);
 	if (!error) {
-		say(path,
-		    &(struct export_summary){.zxid = tree_zxid(source.tree),
-					     .znode_count = tree_znode_count(source.tree),
-					     .session_count = tree_session_count(source.tree)});
-		say_time(restore_source_time_ms(&source));
-		say_missing(tree_zxid(source.tree), source.last_zxid);
-		tree_free(source.tree);
+		say(path, &source.summary);
+		say_time(source.summary.newest_ms);
+		say_missing(source.summary.zxid, source.last_zxid);
 		if (source.flaw.text[0])
 			error = error_set(&why, -EBADMSG,
 					  "%s; zkfsd --restore still takes the data above",
@@ -158,13 +155,14 @@ static int verify_source(const char *name)
 
 int by_hand_verify(const char *name)
 {
+	process_yield_memory();
 	return restore_source_is_one(name) ? verify_source(name)
 					   : run(verify, (struct arguments){0}, name);
 }
 
 /*
  * A young server has its znodes only in the log, so the count of its tree database would suggest
- * an empty backup. A larger tree is not loaded for that, because it would need the memory.
+ * an empty backup. A larger tree is not read again for that.
  */
 static void count_logged_znodes(const char *dir, struct store_backup_summary *summary)
 {
@@ -173,11 +171,10 @@ static void count_logged_znodes(const char *dir, struct store_backup_summary *su
 	struct error why;
 
 	if (summary->znode_count > SMALL_TREE_COUNT ||
-	    restore_source_load(dir, NULL, &source, &why) < 0)
+	    restore_source_summarize(dir, &source, &why) < 0)
 		return;
-	summary->znode_count = tree_znode_count(source.tree);
-	summary->tree_zxid = tree_zxid(source.tree);
-	tree_free(source.tree);
+	summary->znode_count = source.summary.znode_count;
+	summary->tree_zxid = source.summary.zxid;
 }
 
 static int backup(const struct config *config, const struct arguments *arguments,
@@ -226,6 +223,7 @@ static int backup_past(const struct config *config, const struct arguments *argu
 
 int by_hand_backup(const char *dir, const struct zk_when *when, const char *config_file)
 {
+	process_yield_memory();
 	return run(when ? backup_past : backup, (struct arguments){.dir = dir, .when = when},
 		   config_file);
 }
@@ -347,9 +345,9 @@ static void say_restored(const struct config *config, const char *source,
 			 const struct restore_report *report)
 {
 	say(source ? source : config->data_dir,
-	    &(struct export_summary){.zxid = report->zxid,
-				     .znode_count = report->znode_count,
-				     .session_count = report->session_count});
+	    &(struct data_summary){.zxid = report->zxid,
+				   .znode_count = report->znode_count,
+				   .session_count = report->session_count});
 	say_time(report->time_ms);
 	if (report->flaw.text[0])
 		printf("The files are damaged, or were copied while the server ran: %s.\n",
@@ -413,7 +411,7 @@ static int export(const struct config *config, const struct arguments *arguments
 {
 	const char *dir = arguments->dir;
 	bool is_own = strcmp(dir, config->data_dir) == 0;
-	struct export_summary summary = {0};
+	struct data_summary summary = {0};
 	int error =
 		export_data(config, dir, is_own ? config->data_log_dir : dir, &summary, ret_error);
 	char *folder;

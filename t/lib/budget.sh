@@ -24,6 +24,11 @@ tree_mib () {
 	tree_bytes=$(metric_at "$1" tree_memory_bytes) && echo $((tree_bytes >> 20))
 }
 
+# znode_count_at N: the metric counts the root twice, as Apache's does.
+znode_count_at () {
+	znode_count=$(metric_at "$1" znode_count) && echo $((znode_count - 1))
+}
+
 # top_up N: no further znode fits, even after the present sessions have ended.
 top_up () {
 	wait_for 120 "test \$(metric_at $1 global_sessions) -le ${2-0}" &&

@@ -7,6 +7,7 @@ unit_tests += \
 	%D%/test-config-ensemble \
 	%D%/test-config-identity \
 	%D%/test-config-keys \
+	%D%/test-data-summary \
 	%D%/test-dynamic-config \
 	%D%/test-fourletter \
 	%D%/test-memory \
