@@ -75,3 +75,10 @@ EXTRA_DIST += %D%/rpm/zkfs.spec \
 
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json
+
+# bash-completion looks here if the prefix is /usr or /usr/local.
+completiondir = $(datadir)/bash-completion/completions
+dist_completion_DATA = %D%/completion/zkcli
+if HAVE_FUSE
+dist_completion_DATA += %D%/completion/zkfs %D%/completion/zkrun
+endif

@@ -54,12 +54,17 @@ test_expect_success 'the backup timer runs the installed script' - <<\EOT
 	"root$(sed -n 's/^ExecStart=//p' "root$prefix/lib/systemd/system/zkfs-backup.service")" --help
 EOT
 
+test_expect_success 'bash finds the completions' - <<\EOT
+	test_equal 'zkcli zkfs zkrun' "$(ls "root$prefix/share/bash-completion/completions" | xargs)"
+EOT
+
 test_expect_success 'nothing else is installed' - <<\EOT
 	find root ! -type d | sed s,^root,, | sort >installed &&
 	cat installed &&
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
 		-e "^$prefix/share/zkfs/monitoring/" -e "^$prefix/lib/systemd/system/zkfs-backup\." \
 		-e "^$prefix/lib/systemd/system-generators/zkfs-generator$" \
+		-e "^$prefix/share/bash-completion/completions/zk" \
 		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 

@@ -81,6 +81,9 @@ fi
 %{_bindir}/zk*
 %{_sbindir}/mount.zkfs
 %{_datadir}/zkfs/
+%dir %{_datadir}/bash-completion
+%dir %{_datadir}/bash-completion/completions
+%{_datadir}/bash-completion/completions/zk*
 %{_mandir}/man[1578]/*
 %{_unitdir}/zkfsd.service
 %{_unitdir}/zkfs-backup.*
