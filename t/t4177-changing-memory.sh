@@ -63,9 +63,22 @@ test_expect_success 'a restart after the change gives the tree no allowance' '
 
 test_expect_success 'a server that cannot read a limit keeps the last one' '
 	rm one/cgroup/memory.high && mkdir one/cgroup/memory.high && set_limit one memory.max 512 &&
-	uptime_ms=$(metric_at one uptime) &&
-	wait_for 20 "test \$(metric_at one uptime) -gt $((uptime_ms + 2500))" && is_full one &&
-	rmdir one/cgroup/memory.high && limit_becomes one 400 && stop_zkfsd one
+	wait_for 20 "grep \"memory limits can.t be read\" one/log" && is_full one &&
+	rmdir one/cgroup/memory.high && limit_becomes one 400
+'
+
+# The writer's open returns once the server has opened the pipe, whose read then blocks.
+test_expect_success 'a stalled read of a limit delays no request' '
+	mkfifo one/cgroup/memory.high &&
+	(exec 3>one/cgroup/memory.high && add_mib one 1 && cli_at one delete /leak/n0000000000) &&
+	stop_zkfsd one
+'
+
+test_expect_success 'a tree that was small at the start gets no allowance from a lower limit' '
+	rm -r one && write_zoo_cfg one && set_limit one memory.high 160 && start_limited one &&
+	add_mib one 70 && stop_zkfsd one && start_limited one && top_up one &&
+	wait_for 20 "test -e one/data/zkfs-1/memory-baseline" &&
+	set_limit one memory.high 96 && limit_becomes one 48 && stop_zkfsd one
 '
 
 test_expect_success "/proc/meminfo has a container's limit, but memoryLimitMb overrides it" '
@@ -83,6 +96,9 @@ do
 		set_limit one memory.high 96 && start_limited one "$release_dir" && add_mib one $mib &&
 		{ test $mib -lt 96 || wait_for 20 "test -e one/data/zkfs-1/memory-baseline"; } &&
 		stop_zkfsd one && start_limited one && add_mib one 1 &&
+		set_limit one memory.high max && set_limit one memory.max 1024 && limit_becomes one 848 &&
+		set_limit one memory.high 96 && set_limit one memory.max 192 &&
+		wait_for 20 "grep \"changed from .* to 96 MiB\" one/log" &&
 		stop_zkfsd one && start_limited one && add_mib one 1 &&
 		top_up one && test "$(tree_mib one)" -le $((mib + 3)) &&
 		stop_zkfsd one && start_limited one && is_full one && stop_zkfsd one

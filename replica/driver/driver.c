@@ -485,6 +485,7 @@ static void release(struct driver *driver)
 	else
 		replica_leave_to_exit(driver->replica);
 	heap_trim_release(&driver->budget->trim);
+	memory_watch_free(driver->budget->watch);
 	undo_log_free(driver->undo_log);
 	metrics_free(driver->metrics);
 	conn_budget_release(&driver->memory->budget);

@@ -1,7 +1,9 @@
 #include "replica/driver/driver_budget.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "replica/admin/warnings.h"
 #include "replica/driver/driver_history.h"
@@ -23,7 +25,6 @@ enum {
 	CONNECTION_SIZE = 4096,
 	TRIM_HEADROOM_SIZE = 96 << 20,
 	TRIM_STEP_SIZE = 4 << 20,
-	LIMITS_INTERVAL_MS = 1000,
 	MEASURE_INTERVAL_MS = 100,
 	MEASURE_GROWTH_SIZE = 1 << 20,
 	/* A learner that catches up gets a batch at once. */
@@ -55,6 +56,8 @@ static void parse_baseline(struct driver_budget *state, const char *text, int64_
 	int64_t budget_size = strtoll(rest, &rest, 10);
 	int64_t withheld_size = strtoll(rest, NULL, 10);
 
+	if (inherited_size <= number_min(budget_size, hard_size) / 2)
+		inherited_size = 0;
 	if (budget_size > 0 && !is_about_at_most(state->withheld_size, withheld_size) &&
 	    is_about_at_most(budget_size, hard_size)) {
 		state->budget.inherited_size = number_max(inherited_size, tree_size);
@@ -67,6 +70,7 @@ static void parse_baseline(struct driver_budget *state, const char *text, int64_
 
 static void read_baseline(struct driver *driver)
 {
+	struct budget *budget = &driver->budget->budget;
 	char *path = mem_printf("%s/" BASELINE_NAME, driver->data_path);
 	int64_t tree_size = replica_memory_use(driver->replica).tree_size;
 	char *text = NULL;
@@ -75,7 +79,10 @@ static void read_baseline(struct driver *driver)
 	if (disk_read_file(path, BASELINE_SIZE_MAX, &text, &size) == 0)
 		parse_baseline(driver->budget, text, tree_size);
 	else
-		driver->budget->budget.inherited_size = tree_size;
+		budget->inherited_size = tree_size;
+	/* A smaller tree needs no allowance now, and must not get one when the budget shrinks. */
+	if (budget->inherited_size <= budget->size / 2 && !driver->budget->has_baseline)
+		budget->inherited_size = 0;
 	free(text);
 	free(path);
 }
@@ -83,7 +90,10 @@ static void read_baseline(struct driver *driver)
 static void update_baseline(struct driver *driver, int64_t tree_size)
 {
 	struct driver_budget *state = driver->budget;
-	bool is_large = tree_size > state->budget.size / (state->has_baseline ? 4 : 2);
+	int64_t inherited_size = state->budget.inherited_size;
+	/* The allowance outlasts a larger budget, which may be temporary. */
+	bool is_large = tree_size > state->budget.size / (state->has_baseline ? 4 : 2) ||
+			(inherited_size > 0 && tree_size > inherited_size / 2);
 	char *text = NULL;
 
 	if (is_large == state->has_baseline && !(is_large && state->is_baseline_outdated))
@@ -139,22 +149,30 @@ static void note_new_size(struct driver_budget *state, int64_t tree_size)
 	log_info("node", "the memory budget has changed from %" PRId64 " to %" PRId64 " MiB",
 		 state->logged_size >> 20, budget->size >> 20);
 	if (budget->size < state->logged_size)
-		budget->inherited_size =
-			state->has_baseline ? number_min(budget->inherited_size, tree_size) : 0;
+		budget->inherited_size = number_min(budget->inherited_size, tree_size);
 	state->logged_size = budget->size;
 	state->is_baseline_outdated = true;
 }
 
+static void warn_of_limits(struct driver_budget *state, int error)
+{
+	if (error != state->logged_error)
+		log_warn("node",
+			 "the memory limits can't be read, so the budget stays as it is: %s",
+			 strerror(-error));
+	state->logged_error = error;
+}
+
+/* A server that is out of file descriptors must not conclude that it has no limit. */
 static void follow_limits(struct driver *driver, int64_t tree_size)
 {
 	struct driver_budget *state = driver->budget;
 	struct memory_limits limits;
+	int error = state->watch ? memory_watch_take(state->watch, &limits) : -EAGAIN;
 
-	if (loop_now_ms(driver->loop) < state->limits_read_ms + LIMITS_INTERVAL_MS)
-		return;
-	state->limits_read_ms = loop_now_ms(driver->loop);
-	/* A server that is out of file descriptors must not conclude that it has no limit. */
-	if (memory_limit_read("", &limits) < 0)
+	if (error && error != -EAGAIN && error != -EMFILE)
+		warn_of_limits(state, error);
+	if (error)
 		return;
 	set_limits(driver, limits);
 	if (!is_about_at_most(state->budget.size, state->logged_size) ||
@@ -269,7 +287,10 @@ void driver_tend_budget(struct driver *driver)
 void driver_begin_budget(struct driver *driver)
 {
 	struct driver_budget *state = driver->budget;
+	int error = memory_watch_new(&state->watch);
 
+	if (error)
+		warn_of_limits(state, error);
 	state->budget.request_size_max = driver->config->jute_maxbuffer_size;
 	set_limits(driver, memory_limit_find());
 	state->logged_size = state->budget.size;

@@ -3,12 +3,13 @@
 
 #include "replica/driver/driver_impl.h"
 #include "replica/system/memory.h"
+#include "replica/system/memory_watch.h"
 #include "src/base/heap_trim.h"
 #include "src/base/memory_limit.h"
 
 /*
- * The driver measures the memory for the budget (server/budget.h), and applies the plan. It reads
- * the limits of the system once a second, because they can change while the server runs.
+ * The driver measures the memory for the budget (server/budget.h), and applies the plan. It follows
+ * the limits of the system, which can change while the server runs.
  *
  * A large tree that a start finds may grow a little, because an earlier release may have served it.
  * That must not repeat at each restart. So once the tree takes half of the budget, the file
@@ -21,8 +22,9 @@ struct driver_budget {
 	size_t process_size;         /* the budget's size, also if the budget is turned off */
 	/* The budget is this much below the hard limits, because of soft ones and the mount. */
 	int64_t withheld_size;
-	int64_t logged_size; /* the budget at the start, or in the last log line about it */
-	msec_t limits_read_ms;
+	int64_t logged_size;        /* the budget at the start, or in the last log line about it */
+	struct memory_watch *watch; /* or NULL */
+	int logged_error;           /* of the watch */
 	struct memory_heap heap;
 	struct heap_trim trim;
 	int64_t trimmed_headroom; /* It is the highest since the last request for a trim. */
