@@ -34,7 +34,9 @@ struct contact {
 	uint64_t replaced_process; /* It voted before the present one (zab/duplicate.h); or 0. */
 	uint64_t foreign_process;  /* The log has reported the data of this process as foreign. */
 
-	msec_t memory_rest_ms; /* No handover for lack of memory goes to it before this time. */
+	/* No handover for lack of memory goes to this process before that time. */
+	uint64_t resting_process;
+	msec_t memory_rest_ms;
 
 	/* By its last notification, unless it has served since. */
 	msec_t voted_ms;

@@ -153,12 +153,20 @@ static void begin_if_memory_is_short(struct zab *zab)
 		return;
 	handover->memory_rest_ms = zab->now_ms + MEMORY_SEARCH_MS;
 	target = find_relief(zab, ZAB_NOBODY, memory_can_relieve);
-	if (!target)
+	if (!target) {
+		if (!handover->has_logged_no_relief)
+			zab_log(zab, LOG_LEVEL_INFO,
+				"this leader is nearly out of memory, and no follower that is "
+				"known to have more can take over now");
+		handover->has_logged_no_relief = true;
 		return;
+	}
 	handover->memory_pause_ms =
 		number_min(number_max(2 * handover->memory_pause_ms, MEMORY_PAUSE_MIN_MS),
 			   MEMORY_PAUSE_MAX_MS);
 	handover->memory_rest_ms = zab->now_ms + handover->memory_pause_ms;
+	/* If this attempt fails, the next one prefers another target. */
+	memory_skip(zab, target->sid, handover->memory_pause_ms + OFFER_LIMIT_MS);
 	zab_log(zab, LOG_LEVEL_WARN,
 		"this leader is short of memory, so it hands over: the tree takes %lld of the %lld "
 		"MiB "

@@ -55,6 +55,7 @@ struct handover {
 	msec_t unreadable_rest_ms; /* Before this time, further calls are ignored. */
 	msec_t memory_rest_ms;     /* Before this time, a lack of memory causes no handover. */
 	msec_t memory_pause_ms;    /* between such attempts; it doubles with each one */
+	bool has_logged_no_relief;
 };
 
 void handover_take_from_learner(struct zab *zab, const struct learner *learner,

@@ -6,7 +6,13 @@
 #include "replica/zab/zab_impl.h"
 #include "src/base/number.h"
 
-enum { SHORT_SHARE = 8, GAIN_SHARE = 4, BRIEF_REST_MS = 10000, LONG_REST_MS = 3600 * 1000 };
+enum {
+	SHORT_SHARE = 8,
+	GAIN_SHARE = 4,
+	GROWTH_SHARE = 32,
+	BRIEF_REST_MS = 10000,
+	LONG_REST_MS = 3600 * 1000
+};
 
 typedef int64_t limit_fn(const struct ensemble_capacity *capacity);
 
@@ -86,7 +92,8 @@ static int64_t with_gain(int64_t size)
 
 static int64_t relief_size(const struct zab *zab)
 {
-	return with_gain(number_max(zab->view.checkup.capacity.bulk_size_max, zab->tree_size));
+	return number_max(with_gain(zab->view.checkup.capacity.bulk_size_max),
+			  zab->tree_size + zab->tree_size / GROWTH_SHARE);
 }
 
 bool memory_needs_relief(const struct zab *zab)
@@ -101,20 +108,27 @@ bool memory_needs_relief(const struct zab *zab)
 bool memory_can_relieve(const struct zab *zab, const struct learner *learner)
 {
 	const struct contact *contact = contacts_get(zab, learner->sid);
+	bool rests = zab->now_ms < contact->memory_rest_ms &&
+		     contact->name.process_id == contact->resting_process;
 
-	return zab->now_ms >= contact->memory_rest_ms &&
-	       contact->checkup.capacity.bulk_size_max >= relief_size(zab);
+	return !rests && contact->checkup.capacity.bulk_size_max >= relief_size(zab);
+}
+
+void memory_skip(struct zab *zab, int64_t sid, msec_t duration_ms)
+{
+	struct contact *contact = contacts_edit(zab, sid);
+
+	if (!contact)
+		return;
+	contact->memory_rest_ms = zab->now_ms + duration_ms;
+	contact->resting_process = contact->name.process_id;
 }
 
 void memory_note_handover(struct zab *zab, int64_t leader)
 {
-	struct contact *contact = contacts_edit(zab, leader);
-	bool is_short;
+	int64_t size = bulk_limit(&contacts_get(zab, leader)->checkup.capacity);
 
-	if (!contact)
-		return;
-	is_short = bulk_limit(&contact->checkup.capacity) < with_gain(zab->tree_size);
-	contact->memory_rest_ms = zab->now_ms + (is_short ? LONG_REST_MS : BRIEF_REST_MS);
+	memory_skip(zab, leader, size < with_gain(zab->tree_size) ? LONG_REST_MS : BRIEF_REST_MS);
 }
 
 /* ---- the history ---- */

@@ -71,9 +71,11 @@ static void a_small_difference_causes_no_handover(void **state)
 
 static void the_others_need_memory_beyond_the_present_tree(void **state)
 {
-	set_limits(1200, 1200, 400);
+	set_limits(1030, 1030, 400);
 	set_tree_size(1000);
 	assert_int_equal(handover_count(), 0);
+	set_limits(1031, 1031, 400);
+	assert_int_equal(handover_count(), 1);
 }
 
 static void one_large_member_is_no_quorum(void **state)
@@ -136,6 +138,32 @@ static void the_leadership_comes_to_rest_if_leading_takes_the_memory(void **stat
 	assert_int_equal(handover_count(), 3);
 }
 
+static void a_member_that_has_restarted_is_chosen_again(void **state)
+{
+	set_tree_size(800);
+	for (int i = 0; i < 3; i++)
+		starve_leader();
+	assert_int_equal(handover_count(), 2);
+	assert_int_equal(times_said(cluster_await(&cluster, 3), "no follower that is known"), 1);
+	crash(3);
+	start(3);
+	starve_leader();
+	assert_int_equal(cluster_await(&cluster, 3), 3);
+}
+
+static void a_target_that_declines_is_not_the_only_one_tried(void **state)
+{
+	for (int64_t slow = 1; slow <= 2; slow++) {
+		tear_down(state);
+		begin(state);
+		zab_set_tree_behind(core(slow)->zab, true);
+		set_limits(9000, 9000, 800);
+		set_tree_size(800);
+		run_for(SETTLE_MS);
+		assert_int_equal(cluster_await(&cluster, 3), 3 - slow);
+	}
+}
+
 static void failed_attempts_become_rare(void **state)
 {
 	zab_set_tree_behind(core(1)->zab, true);
@@ -160,6 +188,8 @@ int main(void)
 		TEST(a_member_of_unknown_size_is_not_chosen),
 		TEST(a_small_member_passes_the_leadership_on_and_not_back),
 		TEST(the_leadership_comes_to_rest_if_leading_takes_the_memory),
+		TEST(a_member_that_has_restarted_is_chosen_again),
+		TEST(a_target_that_declines_is_not_the_only_one_tried),
 		TEST(failed_attempts_become_rare),
 	};
 
