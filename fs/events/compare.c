@@ -225,6 +225,8 @@ static void take_changed(struct compare *compare, const struct zk_changed_znode 
 								      : add_name(compare, changed);
 
 	znode_outdate(compare->fs, changed);
+	if (!item && changed->kind != ZK_CHANGED_CHILDREN)
+		compare_drop_forgotten(compare, changed->path);
 	if (!item)
 		return;
 	item->is_named = true;
