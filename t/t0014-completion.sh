@@ -55,6 +55,7 @@ test_expect_success 'zkcli finds the command after the values of options' - <<\E
 	test_equal '-R -s -w' "$(offers 'zkcli -server get:2181 -q -timeout 5 ls -')" &&
 	test_equal 'stat status' "$(offers 'zkcli -authfile get sta')" &&
 	test_equal FILES "$(offers 'zkcli -authfile ')" &&
+	test_equal FILES "$(offers 'zkcli get /a > ')" &&
 	test_equal '' "$(offers 'zkcli -server ')$(offers 'zkcli stat ')"
 EOT
 
