@@ -40,12 +40,18 @@ def fits(client, operations):
 
 
 def repeat(port, batch):
-    """Use a new session for each batch. An overloaded member may disconnect its clients."""
-    for _ in range(600):
+    """Use a new session for each batch. An overloaded member may disconnect its clients.
+
+    On a slow disk, a whole batch can be in progress at once and exceed the memory for clients
+    at every attempt. So the batches shrink after many failures.
+    """
+    for failure_count in range(600):
         try:
             while True:
                 client = connect(port)
-                has_fit = fits(client, batch())
+                operations = batch()
+                count = max(len(operations) >> failure_count // 100, 1)
+                has_fit = fits(client, operations[:count])
                 idle.append(client)
                 if not has_fit:
                     return
