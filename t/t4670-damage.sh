@@ -46,18 +46,21 @@ test_expect_success 'a single server repairs a bad bit while it serves, and keep
 	    subprocess.check_call(args + ["text", "one/data/zkfs-1/tree.1.db", "value-1000-"])
 	    wait_until(lambda: "was repaired" in open("one/log").read())
 	END
-	soon_says one "has repaired damaged files" && passes_again one &&
+	soon_says one "has repaired damaged files" && says "Check the health of the disk" &&
+	passes_again one &&
 	kill_member one && start_zkfsd one && is_filled one 2000 &&
 	"$zkcli" -q -server "$server_addr" get "/zookeeper/at/$before/n1000" | grep value-1000-
 EOT
 
 test_expect_success 'the fourth damage in a day is reported and not repaired' - <<\EOT
-	for round in 1 2 3
+	damage text one/data/zkfs-1/tree.*.db value-1000- &&
+	wait_for 60 'test "$(grep -c "was repaired" one/log)" = 2' && passes_again one &&
+	for round in 2 3
 	do
 		rm one/data/zkfs-1/tree.*.db && passes_again one || return 1
 	done &&
 	rm one/data/zkfs-1/tree.*.db && soon_logs one "replace the disk" &&
-	soon_says one "The stored data is damaged" &&
+	soon_says one "were removed, renamed or replaced, and the log" &&
 	page_at one /metrics && test_grep "^zkfs_data_damaged 1" page &&
 	test_grep "^zkfs_data_repairs 3" page &&
 	stop_zkfsd one
@@ -67,7 +70,7 @@ EOT
 test_expect_success 'removed files come back within seconds, with the default settings' '
 	like_seed gone && start_zkfsd gone && is_filled gone 1 &&
 	rm -f gone/data/zkfs-1/state.db* gone/data/zkfs-1/tree.* gone/data/zkfs-1/log.1.0* &&
-	soon_logs gone "was repaired" &&
+	soon_logs gone "was repaired" && ! grep "health of the disk" gone/log &&
 	kill_member gone && start_zkfsd gone && is_filled gone 2000 && stop_zkfsd gone
 '
 

@@ -62,10 +62,12 @@ struct monitor_history {
 
 struct monitor_data_check {
 	bool is_damaged;
+	bool lacks_files; /* The damage is that files were removed, renamed or replaced. */
 	msec_t age_ms; /* The stored data last passed the check so long ago; 0 if it has not yet. */
 	msec_t interval_ms;
 	uint64_t repair_count;
 	bool was_repaired; /* A repair has ended in the last 24 hours. */
+	bool doubts_disk;  /* One of those repairs was not for missing files. */
 };
 
 struct monitor {

@@ -41,15 +41,27 @@ static void look_at_disk(const struct warnings *warnings)
 		    "The server has given up damaged data. It does not vote or serve until a "
 		    "quorum of the others has elected a leader. If they cannot, read \"Damaged "
 		    "data\" in zkfsd-operations(7).");
+	else if (view->monitor.data_check.lacks_files)
+		say(warnings, ENSEMBLE_KIND_DAMAGE,
+		    "Files of the running server were removed, renamed or replaced, and the log "
+		    "names one. If a directory was renamed, rename it back. The server still "
+		    "serves "
+		    "from memory, but may not start again. Before you stop it, read \"Damaged "
+		    "data\" in zkfsd-operations(7).");
 	else if (view->monitor.data_check.is_damaged)
 		say(warnings, ENSEMBLE_KIND_DAMAGE,
 		    "The stored data is damaged, and the log names the file. The server still "
 		    "serves from memory, but may not start again. Before you stop it, read "
 		    "\"Damaged data\" in zkfsd-operations(7).");
-	else if (view->monitor.data_check.was_repaired)
+	else if (view->monitor.data_check.doubts_disk)
 		say(warnings, "repaired",
 		    "The server has repaired damaged files in the last 24 hours. Its log names "
 		    "them. Check the health of the disk.");
+	else if (view->monitor.data_check.was_repaired)
+		say(warnings, "repaired",
+		    "Files of the running server were removed, renamed or replaced in the last 24 "
+		    "hours, and it has written them again from memory. Its log names one. Keep "
+		    "other programs away from its data directories.");
 	if (view->has_damaged_files)
 		say(warnings, ENSEMBLE_KIND_DAMAGED_FILES,
 		    "The server keeps damaged files in zkfs-1/damaged, under dataDir and "

@@ -10,6 +10,8 @@
 #include "replica/store/store_scrub.h"
 #include "src/base/log.h"
 
+#define MISSING_FILES_ADVICE "find the program that removes, renames or replaces its files"
+
 enum {
 	LOOK_INTERVAL_MS = 200,
 	RETRY_MS = 60000,
@@ -22,6 +24,12 @@ enum {
 size_t driver_count_recent_repairs(const struct driver *driver)
 {
 	return store_repair_times_count_recent(&driver->repair->times, loop_now_ms(driver->loop));
+}
+
+bool driver_doubts_disk(const struct driver *driver)
+{
+	return store_repair_times_count_recent(&driver->repair->disk_times,
+					       loop_now_ms(driver->loop)) > 0;
 }
 
 /* ---- the beginning ---- */
@@ -60,9 +68,12 @@ static int find_obstacle(const struct driver *driver, const struct tree *tree,
 	if (driver->repair->bad_memory_generation == store_state(driver->store)->generation)
 		return error_set(ret_error, -EBADMSG, "the tree in memory is damaged too");
 	if (driver_count_recent_repairs(driver) == STORE_REPAIRS_MAX)
-		return error_set(ret_error, -EIO,
-				 "it was already repaired %d times in 24 hours: replace the disk",
-				 STORE_REPAIRS_MAX);
+		return error_set(
+			ret_error, -EIO, "it was already repaired %d times in 24 hours: %s",
+			STORE_REPAIRS_MAX,
+			store_scrub_report(driver->store).lacks_files && !driver_doubts_disk(driver)
+				? MISSING_FILES_ADVICE
+				: "replace the disk");
 	return check_space(driver, tree_data_size(tree) + ROW_SIZE * tree_znode_count(tree),
 			   ret_error);
 }
@@ -112,6 +123,7 @@ static void begin_if_damaged(struct driver *driver)
 	log_warn("store", "repairing the damaged data from memory: %zu znodes",
 		 tree_znode_count(tree));
 	repair->phase = STORE_REPAIR_COPYING;
+	repair->is_for_missing_files = store_scrub_report(driver->store).lacks_files;
 	repair->began_ms = loop_now_ms(driver->loop);
 	repair->has_logged_obstacle = false;
 	repair->has_begun_at_stop = driver->state == DRIVER_STOPPING;
@@ -195,9 +207,12 @@ static void note_success(struct driver *driver)
 	struct driver_repair *repair = driver->repair;
 
 	store_repair_times_add(&repair->times, loop_now_ms(driver->loop));
-	log_warn("store",
-		 "the damaged data was repaired in %" PRId64 " ms; check the health of the disk",
-		 loop_now_ms(driver->loop) - repair->began_ms);
+	if (!repair->is_for_missing_files)
+		store_repair_times_add(&repair->disk_times, loop_now_ms(driver->loop));
+	log_warn("store", "the damaged data was repaired in %" PRId64 " ms; %s",
+		 loop_now_ms(driver->loop) - repair->began_ms,
+		 repair->is_for_missing_files ? MISSING_FILES_ADVICE
+					      : "check the health of the disk");
 }
 
 static void watch_for_leaders_data(struct driver *driver)
@@ -208,6 +223,7 @@ static void watch_for_leaders_data(struct driver *driver)
 	if (is_damaged == repair->awaits_leader || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;
 	repair->awaits_leader = is_damaged;
+	repair->is_for_missing_files = false;
 	if (is_damaged)
 		repair->began_ms = loop_now_ms(driver->loop);
 	else

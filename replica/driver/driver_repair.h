@@ -17,7 +17,9 @@ struct driver_repair {
 	bool awaits_leader;   /* The member has given up its data (store_quarantine.h). */
 	bool has_begun_at_stop;
 	bool has_logged_obstacle;
-	struct store_repair_times times; /* Repairs have ended at these times of the loop. */
+	struct store_repair_times times;      /* Repairs have ended at these times of the loop. */
+	bool is_for_missing_files;            /* The last repair began because files were gone. */
+	struct store_repair_times disk_times; /* These repairs had any other cause. */
 };
 
 /* Call this once in a turn, before driver_write_tree. */
@@ -28,5 +30,7 @@ bool driver_is_repairing(const struct driver *driver);
 void driver_end_repair(struct driver *driver);
 /* Return the number of repairs in the last 24 hours. */
 size_t driver_count_recent_repairs(const struct driver *driver);
+/* Return whether the cause of one of them may have been the disk. */
+bool driver_doubts_disk(const struct driver *driver);
 
 #endif

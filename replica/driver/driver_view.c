@@ -160,9 +160,11 @@ static struct monitor_data_check look_at_data_check(const struct driver *driver)
 
 	return (struct monitor_data_check){
 		.is_damaged = report.is_damaged || driver->repair->awaits_leader,
+		.lacks_files = report.is_damaged && report.lacks_files,
 		.age_ms = report.passed_ms ? msec_max(msec_monotonic() - report.passed_ms, 1) : 0,
 		.repair_count = driver->repair->times.count,
 		.was_repaired = driver_count_recent_repairs(driver) > 0,
+		.doubts_disk = driver_doubts_disk(driver),
 		.interval_ms = driver->config->data_check_interval_ms,
 	};
 }

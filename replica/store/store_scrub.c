@@ -35,7 +35,8 @@ static bool is_unchanged_since(const struct store *store, uint64_t revision)
 }
 
 /* A finding is dropped if its files may have been replaced since that revision. */
-static void report_damage(struct store *store, uint64_t revision, const struct error *why)
+static void report_damage(struct store *store, uint64_t revision, bool lacks_files,
+			  const struct error *why)
 {
 	bool is_new;
 
@@ -48,6 +49,7 @@ static void report_damage(struct store *store, uint64_t revision, const struct e
 	store_lock(store);
 	if (is_unchanged_since(store, revision)) {
 		store->scrub.report.is_damaged = true;
+		store->scrub.report.lacks_files = lacks_files;
 		store->scrub.is_urgent = false;
 	}
 	store_unlock(store);
@@ -97,7 +99,7 @@ static void take_finding(struct store *store)
 	if (unlink(path) == 0 && !standing_traits(store->state.standing).is_given_up) {
 		(void)error_set(&why, -EBADMSG,
 				"a write to the tree has met damage before this start");
-		report_damage(store, store->scrub.revision, &why);
+		report_damage(store, store->scrub.revision, false, &why);
 	}
 	free(path);
 }
@@ -115,7 +117,7 @@ bool store_scrub_look_for_files(struct store *store)
 	is_settled = is_unchanged_since(store, revision);
 	store_unlock(store);
 	if (is_settled && store_scrub_check_names(store, &why) == -EBADMSG)
-		report_damage(store, revision, &why);
+		report_damage(store, revision, true, &why);
 	return is_settled;
 }
 
@@ -212,6 +214,13 @@ static bool await_pass(struct store *store, bool is_soon)
 	return !is_stopping;
 }
 
+static bool lacks_files(struct store *store)
+{
+	struct error why;
+
+	return store_scrub_check_names(store, &why) == -EBADMSG;
+}
+
 static int make_pass(struct store *store)
 {
 	msec_t began_ms = msec_monotonic();
@@ -221,7 +230,7 @@ static int make_pass(struct store *store)
 	if (!error)
 		report_success(store, began_ms);
 	else if (error == -EBADMSG)
-		report_damage(store, store->scrub.pass_revision, &why);
+		report_damage(store, store->scrub.pass_revision, lacks_files(store), &why);
 	else if (error != -ECANCELED)
 		log_warn("store", "the data check could not finish: %s", why.text);
 	return error;

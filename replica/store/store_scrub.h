@@ -22,6 +22,7 @@
  */
 struct store_scrub_report {
 	bool is_damaged;
+	bool lacks_files; /* The damage is that files were removed, renamed or replaced. */
 	msec_t passed_ms; /* The last pass without damage ended at this monotonic time; or 0. */
 };
 

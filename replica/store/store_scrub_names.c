@@ -37,10 +37,12 @@ static int compare(const struct store_held_file *file, struct error *ret_error)
 	struct stat status;
 
 	if (stat(file->path, &status) < 0)
-		return errno == ENOENT ? error_set(ret_error, -EBADMSG,
-						   "%s was removed while the server was using it",
-						   file->path)
-				       : error_of_file(ret_error, file->path);
+		return errno == ENOENT
+			       ? error_set(
+					 ret_error, -EBADMSG,
+					 "%s was removed or renamed while the server was using it",
+					 file->path)
+			       : error_of_file(ret_error, file->path);
 	if (status.st_dev != file->device || status.st_ino != file->inode)
 		return error_set(ret_error, -EBADMSG,
 				 "%s was replaced while the server was using it", file->path);
