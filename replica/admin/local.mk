@@ -25,6 +25,7 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/prometheus.c %D%/prometheus.h \
 	%D%/ranking.c %D%/ranking.h \
 	%D%/routes.c %D%/routes.h \
+	%D%/refusal.c %D%/refusal.h \
 	%D%/request.c %D%/request.h \
 	%D%/task.c %D%/task.h \
 	%D%/trend.c %D%/trend.h \

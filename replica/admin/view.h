@@ -90,10 +90,11 @@ struct admin_view {
 	const struct trend *trend;
 	const struct events *events;
 	int room_level;         /* of the fullest disk: 0, or how many marks are passed (room.h) */
-	bool has_replaced_tree; /* only in a checkup, as are the next two */
+	bool has_replaced_tree; /* only in a checkup, as are the next three */
 	bool has_damaged_files;
 	bool has_given_up_data;
-	msec_t now_ms; /* in the time of server_connection_stats */
+	int64_t unfragmented_size_max; /* the tree's limit, if the heap were not exhausted */
+	msec_t now_ms;                 /* in the time of server_connection_stats */
 	msec_t wall_ms;
 	bool is_stopping;
 	bool awaits_voter; /* That voter cannot reach this server, which has just started. */

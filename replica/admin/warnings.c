@@ -9,6 +9,8 @@ enum {
 	SLOW_SYNC_MS = 100,
 	SLOW_SYNCS_MIN = 5, /* fewer may be chance */
 	FILES_SHARE = 80,   /* percent */
+	/* A restart is not worth a limit that is higher by less than this share. */
+	RESTART_GAIN_SHARE = 16,
 	DAY_S = 24 * 3600,
 	EXPIRY_NOTICE_DAYS = 14, /* as in the log */
 };
@@ -70,7 +72,7 @@ static void look_at_disk(const struct warnings *warnings)
 			    ? "They may hold the last copy of some writes."
 			    : "It no longer needs them, so you can remove that directory.");
 	if (view->room_level > 0)
-		say(warnings, "space",
+		say(warnings, ENSEMBLE_KIND_SPACE,
 		    "The disk is nearly full, and the server stops when it "
 		    "can't write. Free some space, or enlarge the disk.");
 	if (slowest_ms >= SLOW_SYNC_MS &&
@@ -110,6 +112,13 @@ static void look_at_memory(const struct warnings *warnings)
 	const struct budget_use use = replica_memory_use(warnings->view->replica);
 	int64_t size_max = monitor->tree_memory_size_max;
 
+	if (warnings->view->unfragmented_size_max > size_max + size_max / RESTART_GAIN_SHARE)
+		say(warnings, ENSEMBLE_KIND_FRAGMENTATION,
+		    "The process has run out of memory, probably through fragmentation, so the "
+		    "tree may take only %lld MiB instead of %lld. Restart the server. If that does "
+		    "not help, give it more memory.",
+		    (long long)(size_max >> 20),
+		    (long long)(warnings->view->unfragmented_size_max >> 20));
 	if (size_max > 0 && use.tree_size * 100 >= size_max * WARNINGS_MEMORY_PERCENT)
 		say(warnings, "memory",
 		    "The tree takes %lld of the %lld MiB of memory that it may use here. A leader "

@@ -267,6 +267,7 @@ static void run_turn(struct loop_hook *hook)
 	driver_enter(driver);
 	driver_tend_budget(driver);
 	driver_drop_sessionless(driver);
+	driver_tend_checkup(driver);
 	driver_update_clients(driver);
 	driver_warn_of_slow_disk(driver);
 	if (is_lingering(driver))

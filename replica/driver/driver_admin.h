@@ -38,6 +38,8 @@ void driver_look(struct driver *driver, const struct driver_sight *sight, struct
 /* Gives the replica this server's warnings and settings every second, with or without HTTP. */
 struct driver_checkup *driver_checkup_new(struct driver *driver);
 void driver_checkup_free(struct driver_checkup *checkup);
+/* Call this once in a turn. It hurries the checkup when a refusal of writes begins or ends. */
+void driver_tend_checkup(struct driver *driver);
 
 /* A port that can't be opened is only a warning. */
 void driver_open_admin(struct driver *driver);

@@ -5,9 +5,11 @@
 #include <sys/stat.h>
 #include <sys/utsname.h>
 
+#include "replica/admin/refusal.h"
 #include "replica/admin/warnings.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/driver/driver_admin.h"
+#include "replica/driver/driver_budget.h"
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_peers.h"
@@ -25,6 +27,9 @@
 
 enum {
 	INTERVAL_MS = 1000,
+	HURRIED_INTERVAL_MS = 50,
+	REFUSAL_REPEAT_MS = 60000, /* between equal lines in the log */
+	REFUSAL_CHANGE_MS = 5000,  /* between different ones */
 	SCAN_SLICE_NS = 500 * 1000,
 	SCAN_STEP_COUNT = 256,
 	SCAN_SLICE_PAUSE_MS = 5,
@@ -38,6 +43,10 @@ struct driver_checkup {
 	msec_t scan_due_ms;
 	uint64_t scan_ns; /* the time that the running pass has taken */
 	bool has_logged_loopback;
+	msec_t examined_ms;
+	enum growth_refusal_scope refusal_scope; /* at that time */
+	struct ensemble_warning logged_refusal;
+	msec_t refusal_logged_ms;
 };
 
 /* ---- settings that must be equal on all members ---- */
@@ -148,6 +157,71 @@ static bool scan_for_a_slice(struct driver_checkup *checkup, msec_t now_ms)
 	return false;
 }
 
+/* ---- memory ---- */
+
+static int64_t find_unfragmented_size_max(const struct driver *driver)
+{
+	const struct budget_use use = replica_memory_use(driver->replica);
+	struct budget budget = driver->budget->budget;
+
+	if (budget.stop_size == 0)
+		return 0;
+	budget.stop_size = 0;
+	return budget_divide(&budget, &use).capacity.bulk_size_max;
+}
+
+static struct growth_refusal get_refusal(const struct driver *driver)
+{
+	const struct server *server = replica_server(driver->replica);
+
+	return server ? server_get_refusal(server)
+		      : (struct growth_refusal){.scope = GROWTH_REFUSES_NOTHING};
+}
+
+static void add_first_warning(struct ensemble_checkup *result,
+			      const struct ensemble_warning *warning)
+{
+	if (result->warning_count < ENSEMBLE_WARNINGS_MAX)
+		result->warning_count++;
+	memmove(&result->warnings[1], &result->warnings[0],
+		(result->warning_count - 1) * sizeof(*warning));
+	result->warnings[0] = *warning;
+}
+
+static void log_refusal(struct driver_checkup *checkup, const struct ensemble_warning *warning)
+{
+	const char *logged = checkup->logged_refusal.text;
+	msec_t pause_ms =
+		strcmp(logged, warning->text) == 0 ? REFUSAL_REPEAT_MS : REFUSAL_CHANGE_MS;
+
+	if (*logged && checkup->examined_ms < checkup->refusal_logged_ms + pause_ms)
+		return;
+	checkup->logged_refusal = *warning;
+	checkup->refusal_logged_ms = checkup->examined_ms;
+	log_warn("node", "%s", warning->text);
+}
+
+/* The explanation depends on the rest of the result. */
+static void look_at_refusal(struct driver_checkup *checkup, struct ensemble_checkup *result)
+{
+	const struct growth_refusal refusal = get_refusal(checkup->driver);
+	struct ensemble_warning warning;
+	struct ensemble_member *self;
+	struct ensemble_view view;
+
+	checkup->refusal_scope = refusal.scope;
+	if (refusal.scope == GROWTH_REFUSES_NOTHING)
+		return;
+	replica_get_ensemble(checkup->driver->replica, &view);
+	self = ensemble_find(&view, view.self);
+	if (self)
+		self->checkup = *result;
+	warning = refusal_explain(&refusal, &view);
+	ensemble_view_release(&view);
+	add_first_warning(result, &warning);
+	log_refusal(checkup, &warning);
+}
+
 /* ---- the checkup ---- */
 
 static void look_at_loopback(struct driver_checkup *checkup, struct ensemble_checkup *result)
@@ -214,6 +288,7 @@ static void examine(struct driver_checkup *checkup)
 	view.has_given_up_data =
 		standing_traits(store_state(driver->store)->standing).is_given_up ||
 		driver->repair->awaits_leader;
+	view.unfragmented_size_max = find_unfragmented_size_max(driver);
 	peers_duplicates_warn(&driver->peers->duplicates, loop_now_ms(driver->loop), &result);
 	look_at_loopback(checkup, &result);
 	look_at_tls(&driver->tls, &result);
@@ -230,6 +305,7 @@ static void examine(struct driver_checkup *checkup)
 	result.data_check_ms = view.monitor.data_check.age_ms;
 	if (zab)
 		add_settings(&result, driver->config, zab);
+	look_at_refusal(checkup, &result);
 	replica_set_checkup(driver->replica, &result);
 }
 
@@ -243,6 +319,7 @@ static void on_timer(uv_timer_t *timer)
 		return;
 	is_scanning = scan_for_a_slice(checkup, now_ms);
 	if (now_ms >= checkup->due_ms) {
+		checkup->examined_ms = now_ms;
 		checkup->due_ms = now_ms + INTERVAL_MS;
 		driver_return_descriptors(checkup->driver);
 		examine(checkup);
@@ -250,6 +327,23 @@ static void on_timer(uv_timer_t *timer)
 	(void)uv_timer_start(timer, on_timer,
 			     is_scanning ? SCAN_SLICE_PAUSE_MS
 					 : (uint64_t)(checkup->due_ms - now_ms),
+			     0); /* it has a callback */
+}
+
+void driver_tend_checkup(struct driver *driver)
+{
+	struct driver_checkup *checkup;
+	msec_t due_ms;
+
+	if (driver->state != DRIVER_SERVING)
+		return;
+	checkup = driver->admin->checkup;
+	due_ms = checkup->examined_ms + HURRIED_INTERVAL_MS;
+	if (checkup->due_ms <= due_ms || get_refusal(driver).scope == checkup->refusal_scope)
+		return;
+	checkup->due_ms = due_ms;
+	(void)uv_timer_start(&checkup->timer, on_timer,
+			     (uint64_t)msec_max(due_ms - loop_now_ms(driver->loop), 0),
 			     0); /* it has a callback */
 }
 

@@ -10,6 +10,7 @@
 #include "replica/zab/large_txn.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/ensemble_warnings.h"
 #include "src/zk/version.h"
 
 enum { LAPSED_PAUSE_MS = 1000 };
@@ -691,6 +692,7 @@ void replica_get_ensemble(const struct replica *replica, struct ensemble_view *r
 		zab_get_view(replica->zab, ret_view);
 	else
 		describe_standalone(replica, ret_view);
+	ensemble_summarize_refusal(ret_view);
 	if (replica_is_read_only(replica))
 		ensemble_advise(ret_view, "This server still serves read-only clients, whose data "
 					  "may be out of date.");

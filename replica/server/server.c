@@ -369,3 +369,10 @@ void server_limit_memory(struct server *server, const struct budget_plan *plan)
 	if (server->role.proposer)
 		prep_set_capacity(&server->role.proposer->prep, plan->capacity);
 }
+
+struct growth_refusal server_get_refusal(const struct server *server)
+{
+	if (!server->role.proposer)
+		return (struct growth_refusal){.scope = GROWTH_REFUSES_NOTHING};
+	return prep_get_refusal(&server->role.proposer->prep);
+}

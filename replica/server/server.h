@@ -11,6 +11,7 @@
 #include "replica/server/budget.h"
 #include "replica/server/recall_log.h"
 #include "replica/tree/auth.h"
+#include "replica/tree/growth.h"
 #include "replica/tree/prep.h"
 #include "replica/tree/session.h"
 #include "replica/tree/size_scan.h"
@@ -525,6 +526,8 @@ size_t server_connection_memory_size(const struct server *server, connection_id_
 size_t server_connections_size(const struct server *server);
 void server_config_limit_memory(struct server_config *config, const struct budget_plan *plan);
 void server_limit_memory(struct server *server, const struct budget_plan *plan);
+/* Only a leader or a standalone server refuses growth. */
+struct growth_refusal server_get_refusal(const struct server *server);
 
 /*
  * Up to which all is applied. An epoch without a transaction begins above the tree's zxid, and so

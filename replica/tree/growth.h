@@ -26,6 +26,21 @@ struct growth {
 	int64_t ephemeral_count;
 };
 
+/* The writes that a leader refuses now for lack of memory. Each scope includes the earlier ones. */
+enum growth_refusal_scope {
+	GROWTH_REFUSES_NOTHING,
+	GROWTH_REFUSES_SIZE, /* A write of some size was refused, and still does not fit. */
+	GROWTH_REFUSES_BULK, /* Not even an empty znode fits. */
+	GROWTH_REFUSES_LOCKS,
+	GROWTH_REFUSES_SESSIONS,
+};
+
+struct growth_refusal {
+	enum growth_refusal_scope scope;
+	int64_t size;      /* The smallest write that is known to be refused adds this much. */
+	int64_t tree_size; /* With that write, the tree would have this footprint. */
+};
+
 /* The paths of the session's ephemerals have ephemeral_size bytes. */
 enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_size);
 

@@ -52,9 +52,25 @@ void prep_applied(struct prep *prep, zxid_t zxid)
 
 /* ---- memory ---- */
 
+static int64_t expected_footprint(const struct prep *prep)
+{
+	return (int64_t)tree_footprint(prep->tree) + prep->proposed_size;
+}
+
+static bool has_memory(const struct prep *prep, enum growth_kind kind, int64_t size)
+{
+	return expected_footprint(prep) + size <= growth_limit(&prep->config.capacity, kind);
+}
+
+/* The end of a refused client's session frees only what the next client's session takes. */
+static bool has_memory_for_new_client(const struct prep *prep, enum growth_kind kind, int64_t size)
+{
+	return has_memory(prep, kind, FOOTPRINT_SESSION + size);
+}
+
 void prep_set_capacity(struct prep *prep, struct ensemble_capacity capacity)
 {
-	int64_t size = (int64_t)tree_footprint(prep->tree) + prep->proposed_size;
+	int64_t size = expected_footprint(prep);
 	bool has_fit = prep->given_size_max == 0 || size <= prep->given_size_max;
 	bool has_changed = capacity.size_max != prep->given_size_max;
 
@@ -62,12 +78,27 @@ void prep_set_capacity(struct prep *prep, struct ensemble_capacity capacity)
 	if ((has_changed && has_fit) || size < prep->floor_size)
 		prep->floor_size = size;
 	prep->config.capacity = growth_allow_locks(capacity, prep->floor_size);
+	if (has_memory_for_new_client(prep, GROWTH_BULK, prep->refused_size))
+		prep->refused_size = 0;
 }
 
-static bool has_memory(const struct prep *prep, enum growth_kind kind, int64_t size)
+struct growth_refusal prep_get_refusal(const struct prep *prep)
 {
-	return (int64_t)tree_footprint(prep->tree) + prep->proposed_size + size <=
-	       growth_limit(&prep->config.capacity, kind);
+	struct growth_refusal refusal = {.size = FOOTPRINT_ZNODE};
+
+	if (!prep_has_memory_for_session(prep))
+		refusal.scope = GROWTH_REFUSES_SESSIONS;
+	else if (!has_memory_for_new_client(prep, GROWTH_LOCK, FOOTPRINT_ZNODE))
+		refusal.scope = GROWTH_REFUSES_LOCKS;
+	else if (!has_memory_for_new_client(prep, GROWTH_BULK, FOOTPRINT_ZNODE))
+		refusal.scope = GROWTH_REFUSES_BULK;
+	else if (!has_memory_for_new_client(prep, GROWTH_BULK, prep->refused_size))
+		refusal = (struct growth_refusal){.scope = GROWTH_REFUSES_SIZE,
+						  .size = prep->refused_size};
+	else
+		return (struct growth_refusal){.scope = GROWTH_REFUSES_NOTHING};
+	refusal.tree_size = expected_footprint(prep) + FOOTPRINT_SESSION + refusal.size;
+	return refusal;
 }
 
 bool prep_has_memory_for_session(const struct prep *prep)
@@ -99,6 +130,8 @@ static enum zk_code check_memory(struct prep *prep, const struct prep_request *r
 	growth.size += added_acls_size(prep);
 	if (has_memory(prep, growth_kind_of(&growth, session ? session->ephemeral_size : 0), size))
 		return ZK_OK;
+	if (prep->refused_size == 0 || growth.size < prep->refused_size)
+		prep->refused_size = growth.size;
 	return prep_refuse_at(prep, PREP_LIMIT_MEMORY, BYTES_NULL, ZK_SYSTEMERROR);
 }
 

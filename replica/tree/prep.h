@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "replica/tree/auth.h"
+#include "replica/tree/growth.h"
 #include "replica/tree/overlay.h"
 #include "replica/tree/session.h"
 #include "replica/tree/tree.h"
@@ -97,6 +98,7 @@ struct prep {
 	int64_t proposed_size;
 	int64_t given_size_max; /* prep_set_capacity was last given this limit. */
 	int64_t floor_size;     /* That reserve begins at this footprint. */
+	int64_t refused_size;   /* The smallest refused growth that still does not fit; or 0. */
 	/* A warning about a quota or a refused reconfig, for the log, until somebody empties it. */
 	struct buf warning;
 	msec_t quota_warned_ms; /* for quota_check */
@@ -141,6 +143,8 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 void prep_refuse(struct prep *prep, const struct prep_request *request, enum zk_code code,
 		 struct buf *ret_txn);
 
+/* Return what a client that connects now could not write. */
+struct growth_refusal prep_get_refusal(const struct prep *prep);
 bool prep_has_memory_for_session(const struct prep *prep);
 /* Track the session from now_ms on and propose it. */
 void prep_create_session(struct prep *prep, session_id_t session_id, int32_t timeout_ms,

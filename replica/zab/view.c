@@ -438,5 +438,8 @@ void zab_set_history(struct zab *zab, const struct ensemble_history *history)
 
 void zab_set_checkup(struct zab *zab, const struct ensemble_checkup *checkup)
 {
+	if (ensemble_has_warning(checkup, ENSEMBLE_KIND_REFUSAL) !=
+	    ensemble_has_warning(&zab->view.checkup, ENSEMBLE_KIND_REFUSAL))
+		zab->view.is_due = true;
 	zab->view.checkup = *checkup;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
+#include "src/zk/ensemble_warnings.h"
 
 /* How long the other servers get to answer after the leader's view has arrived. */
 enum { GRACE_MS = 300, LISTED_GRACE_MS = 1000 };
@@ -274,6 +275,7 @@ static void finish(struct ensemble_survey *survey)
 	else
 		combine(survey->questions, survey->count, &result.view);
 	add_own_reports(survey->questions, survey->count, &result.view);
+	ensemble_summarize_refusal(&result.view); /* An older server has not done that. */
 	advise_on_source(&result.view, result.source);
 	if (result.source == ENSEMBLE_FROM_NOTHING)
 		explain_silence(&result.view, survey->has_tls);

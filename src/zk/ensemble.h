@@ -105,6 +105,12 @@ struct ensemble_warning {
 #define ENSEMBLE_KIND_DAMAGED_FILES "damaged_files"
 /* The member's files are damaged, so it may be unable to send a snapshot. */
 #define ENSEMBLE_KIND_DAMAGE "damage"
+/* The member's disk is nearly full. */
+#define ENSEMBLE_KIND_SPACE "space"
+/* The leader refuses writes now. The text is about the ensemble (zk/ensemble_warnings.h). */
+#define ENSEMBLE_KIND_REFUSAL "writes_refused"
+/* The member's heap is exhausted, which has lowered its capacity. */
+#define ENSEMBLE_KIND_FRAGMENTATION "fragmentation"
 
 /* A setting that must be equal on all members. It is as public as a warning. */
 struct ensemble_setting {
@@ -177,7 +183,7 @@ struct ensemble_view {
 	int64_t newest;             /* without a leader: the voter with the newest known data */
 	int64_t epoch;              /* of the leader */
 	int64_t tolerated_failures; /* how many more voters may fail, whichever they are */
-	char summary[ENSEMBLE_TEXT_SIZE]; /* one sentence on the grade */
+	char summary[ENSEMBLE_TEXT_SIZE]; /* on the grade, and on refused writes */
 	size_t advice_count;              /* what is wrong and what to do, most urgent first */
 	char advice[ENSEMBLE_ADVICE_MAX][ENSEMBLE_TEXT_SIZE];
 	size_t member_count;

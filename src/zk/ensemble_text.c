@@ -6,7 +6,30 @@
 
 #include "src/zk/ensemble_warnings.h"
 
-enum { CELL_SIZE = ENSEMBLE_ADDRESS_SIZE, LINE_WIDTH = 78 };
+enum { CELL_SIZE = ENSEMBLE_ADDRESS_SIZE, LINE_WIDTH = 78, LISTED_MAX = 8 };
+
+/* ---- lists of servers ---- */
+
+size_t ensemble_write_servers(struct buf *text, const struct ensemble_view *view,
+			      ensemble_filter_fn *filter, const void *data)
+{
+	size_t count = 0, listed = 0;
+
+	for (size_t i = 0; i < view->member_count; i++)
+		count += filter(&view->members[i], data);
+	if (count > 0)
+		buf_append_text(text, count > 1 ? "servers " : "server ");
+	for (size_t i = 0; i < view->member_count && listed < LISTED_MAX; i++) {
+		if (!filter(&view->members[i], data))
+			continue;
+		if (listed++ > 0)
+			buf_append_text(text, listed == count ? " and " : ", ");
+		buf_printf(text, "%lld", (long long)view->members[i].sid);
+	}
+	if (listed < count)
+		buf_printf(text, " and %zu more", count - listed);
+	return count;
+}
 
 /* ---- the table ---- */
 
@@ -97,7 +120,11 @@ static void write_warning_line(void *text, const char *warning)
 
 void ensemble_write_members(struct buf *text, const struct ensemble_view *view)
 {
+	const char *refusal = ensemble_find_refusal(view);
+
 	write_table(text, view);
+	if (refusal)
+		write_warning_line(text, refusal);
 	ensemble_visit_warnings(view, write_warning_line, text);
 }
 
@@ -213,7 +240,11 @@ static void write_headline(struct buf *text, const struct ensemble_view *view)
 void ensemble_write_report(struct buf *text, const struct ensemble_view *view)
 {
 	write_headline(text, view);
-	write_paragraph(text, "", view->summary);
+	/* The cause of refused writes and the remedy are both in the second line. */
+	if (view->grade == ENSEMBLE_NOT_SERVING || ensemble_find_refusal(view))
+		buf_printf(text, "%s\n", view->summary);
+	else
+		write_paragraph(text, "", view->summary);
 	ensemble_visit_warnings(view, write_warning_paragraph, text);
 	buf_append_text(text, "\n");
 	write_table(text, view);

@@ -9,6 +9,11 @@
 
 /* The view of an ensemble (zk/ensemble.h) as people and programs read it. */
 
+typedef bool ensemble_filter_fn(const struct ensemble_member *member, const void *data);
+/* Writes "server 3" or "servers 1, 2 and 3" for the members that pass, and counts them. */
+size_t ensemble_write_servers(struct buf *text, const struct ensemble_view *view,
+			      ensemble_filter_fn *filter, const void *data);
+
 /* The grade, the summary, the warnings, the advice and the table of members. */
 void ensemble_write_report(struct buf *text, const struct ensemble_view *view);
 /* The table, in which "-" stands for what is unknown, and then a line for each warning. */

@@ -118,6 +118,43 @@ static void look_at_crowds(const struct ensemble_view *view, const struct ensemb
 	}
 }
 
+/* ---- refused writes ---- */
+
+static bool is_refusal(const struct ensemble_warning *warning)
+{
+	return strcmp(warning->kind, ENSEMBLE_KIND_REFUSAL) == 0;
+}
+
+static bool decides_on_writes(const struct ensemble_view *view,
+			      const struct ensemble_member *member)
+{
+	return view->leader != ENSEMBLE_NOT_KNOWN && member->sid == view->leader &&
+	       member->checkup.freshness == ENSEMBLE_CURRENT;
+}
+
+const char *ensemble_find_refusal(const struct ensemble_view *view)
+{
+	const struct ensemble_member *leader = ensemble_find(view, view->leader);
+
+	if (!leader || !decides_on_writes(view, leader))
+		return NULL;
+	for (size_t i = 0; i < leader->checkup.warning_count; i++)
+		if (is_refusal(&leader->checkup.warnings[i]))
+			return leader->checkup.warnings[i].text;
+	return NULL;
+}
+
+void ensemble_summarize_refusal(struct ensemble_view *view)
+{
+	const char *refusal = ensemble_find_refusal(view);
+	char text[ENSEMBLE_WARNING_SIZE + ENSEMBLE_TEXT_SIZE];
+
+	if (!refusal || strncmp(view->summary, refusal, strlen(refusal)) == 0)
+		return;
+	(void)snprintf(text, sizeof(text), "%s %s", refusal, view->summary); /* it fits */
+	ensemble_set_text(view->summary, sizeof(view->summary), bytes_of_text(text));
+}
+
 /* ---- all of them ---- */
 
 void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemble_member *member,
@@ -125,9 +162,10 @@ void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemb
 {
 	const struct ensemble_checkup *checkup = &member->checkup;
 
-	ret_warnings->count = checkup->warning_count;
+	ret_warnings->count = 0;
 	for (size_t i = 0; i < checkup->warning_count; i++)
-		ret_warnings->items[i] = checkup->warnings[i];
+		if (!is_refusal(&checkup->warnings[i]) || decides_on_writes(view, member))
+			ret_warnings->items[ret_warnings->count++] = checkup->warnings[i];
 	if (checkup->freshness != ENSEMBLE_CURRENT)
 		return;
 	for (size_t i = 0; i < checkup->setting_count; i++)
@@ -159,6 +197,8 @@ void ensemble_visit_warnings(const struct ensemble_view *view,
 
 		ensemble_get_warnings(view, member, &warnings);
 		for (size_t j = 0; j < warnings.count; j++) {
+			if (is_refusal(&warnings.items[j]))
+				continue;
 			(void)snprintf(text, sizeof(text), "Server %lld%s: %s",
 				       (long long)member->sid, is_outdated ? " last reported" : "",
 				       warnings.items[j].text); /* it fits */

@@ -19,7 +19,18 @@ void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemb
 /* Counts the warnings of all members, joiners and listed servers. */
 size_t ensemble_count_warnings(const struct ensemble_view *view);
 
-/* Calls visit with each warning as a text that names its server: "Server 3: The disk ...". */
+/*
+ * A leader that refuses writes says so in a warning, because older releases pass warnings on and
+ * show them. The same warning of any other member is left over from its time as the leader.
+ */
+const char *ensemble_find_refusal(const struct ensemble_view *view); /* the text, or NULL */
+/* Makes the summary begin with that text, unless it does so already. */
+void ensemble_summarize_refusal(struct ensemble_view *view);
+
+/*
+ * Calls visit with each warning but the refusal, as a text that names its server: "Server 3: The
+ * disk ...".
+ */
 void ensemble_visit_warnings(const struct ensemble_view *view,
 			     void (*visit)(void *data, const char *text), void *data);
 

@@ -3,6 +3,7 @@
 #include "src/base/assert.h"
 #include "src/client/ensemble_query.h"
 #include "src/zk/ensemble_text.h"
+#include "src/zk/ensemble_warnings.h"
 
 static void check_shown(const struct ensemble_view *view)
 {
@@ -48,6 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	if (ensemble_view_read(bytes_of(data, size), &view) < 0)
 		ensemble_read_srvr(bytes_of(data, size), "host:2181", &view);
+	ensemble_summarize_refusal(&view);
 	check_shown(&view);
 	check_written(&view);
 	ensemble_view_release(&view);

@@ -566,6 +566,10 @@ static void add_views(void)
 		ensemble_set_text(ensemble_add(&view, sid)->version, ENSEMBLE_VERSION_SIZE,
 				  version);
 	view.members[0].history = (struct ensemble_history){1000, 2000, 5, 1};
+	view.leader = view.members[0].sid;
+	view.members[0].checkup.freshness = ENSEMBLE_CURRENT;
+	ensemble_add_warning(&view.members[0].checkup, bytes_of_text(ENSEMBLE_KIND_REFUSAL),
+			     bytes_of_text("Writes are refused."));
 	ensemble_view_write(&data, &view);
 	add("ensemble", 1, nothing, buf_bytes(&data));
 	add("ensemble", 2, nothing,
