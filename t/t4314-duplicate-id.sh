@@ -19,6 +19,17 @@ test_expect_success 'clones of the lowest voter, the leader, the highest voter a
 	test_cmp before after
 '
 
+test_expect_success 'each clone learns why, and is not told to recover' '
+	for at in 1 2 3 4
+	do
+		soon_says clone$at "refused as a clone, because another server was running with ID $at" &&
+		test_equal 2 $status && ! says "newest data" &&
+		wait_for 30 "grep \"refused as a clone.*Refused by: server\" clone$at/log" &&
+		! grep -e --recover out clone$at/log || return 1
+	done &&
+	! grep "refused as a clone" ?/log
+'
+
 test_expect_success 'a listed clone does not speak for the member' '
 	wait_for 30 "\"$zkcli\" -server $(address_of 1),$(address_of clone1) status >out" &&
 	says "$(address_of clone1) is not serving" &&
@@ -76,7 +87,8 @@ test_expect_success OPENSSL 'over TLS, members that went silent come back at oth
 
 test_expect_success OPENSSL 'over TLS, clones without data stay out' '
 	launch_clone zkfsd 1 empty && launch_clone zkfsd 3 empty &&
-	is_kept_out 1 2 && is_kept_out 3 2
+	is_kept_out 1 2 && is_kept_out 3 2 &&
+	soon_says clone1 "refused as a clone" && soon_says clone3 "refused as a clone"
 '
 
 test_expect_success OPENSSL 'a member finds its leader although the clone of the leader connects first' '

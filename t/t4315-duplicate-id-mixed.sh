@@ -46,6 +46,20 @@ test_expect_success RELEASED 'status warns of a listed server whose older ensemb
 	says "$(address_of other) has another leader"
 '
 
+use_release "$latest_release"
+
+test_expect_success RELEASED 'a clone that older members do not answer gets safe advice' '
+	stop_ensemble && start_member released 1 2 3 &&
+	for at in 1 3
+	do
+		launch_clone zkfsd $at &&
+		soon_says clone$at "check that no other server has this ID" && ! says "newest data" &&
+		wait_for 30 "grep \"no other server has this ID\" clone$at/log" &&
+		! grep -e --recover out clone$at/log &&
+		kill_member clone$at || return 1
+	done
+'
+
 cat >jaas.conf <<\END
 QuorumServer { org.apache.zookeeper.server.auth.DigestLoginModule required user_a="b"; };
 QuorumLearner { org.apache.zookeeper.server.auth.DigestLoginModule required username="a" password="b"; };
@@ -62,6 +76,8 @@ do
 		hand_over 2 &&
 		launch_clone zkfsd 1 && launch_clone zkfsd 3 &&
 		is_kept_out 1 3 && is_kept_out 3 1 &&
+		soon_says clone3 "refused as a clone" &&
+		{ test $logs_in = false || soon_says clone1 "refused as a clone"; } &&
 		kill_member clone1 && kill_member 3 &&
 		serves clone3 &&
 		kill_member clone3 &&

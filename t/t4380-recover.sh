@@ -125,7 +125,7 @@ test_expect_success 'replacements that never begin an empty ensemble join a reco
 	printf "%s\n" db.autocreate=false readonlymode.enabled=true localSessionsEnabled=true |
 		tee -a 1/zoo.cfg 2/zoo.cfg 3/zoo.cfg &&
 	launch_in_order 2 3 &&
-	wait_for 30 "says 2 \"db.autocreate=false.*zkfsd --recover\"" &&
+	wait_for 30 "says 2 \"db.autocreate=false.*Recover from a lost quorum\"" &&
 	launch_in_order 1 &&
 	wait_for 30 "test \$(mode_of 1) = read-only && test -z \"\$(mode_of 2)\"" &&
 	stop_member 1 &&

@@ -68,9 +68,10 @@ EOT
 
 test_expect_success 'a server that reaches no quorum says first that the others may be serving' - <<\EOT
 	kill_member 2 && { ! test -e 3/pid || kill_member 3; } &&
-	soon_says 1 --recover &&
+	soon_says 1 "Recover from a lost quorum" && ! says --recover &&
 	sed -n 2p out | grep "^The other servers may be serving" &&
-	wait_for 30 'grep "the other servers may be serving.*--recover" 1/log' &&
+	wait_for 30 'grep "the other servers may be serving.*lost quorum" 1/log' &&
+	! grep -e --recover 1/log &&
 	page_at 1 / && test_grep "lost its quorum" page &&
 	kill_member 1
 EOT

@@ -238,6 +238,14 @@ static void on_duplicate(int64_t sid, const char *kept, const char *refused, voi
 			      loop_now_ms(driver->loop));
 }
 
+static void on_refused(int64_t sid, void *data)
+{
+	struct driver *driver = data;
+
+	if (!driver_is_over(driver))
+		replica_note_refused(driver->replica, sid);
+}
+
 /* ---- events: links ---- */
 
 static void on_link_accepted(zab_link_t link, void *data)
@@ -515,6 +523,7 @@ static int open_election(struct driver *driver, const struct peers_places *place
 		.idle = on_idle,
 		.is_foreign = is_foreign,
 		.duplicate = on_duplicate,
+		.refused = on_refused,
 	};
 	const struct config *config = driver->config;
 	const struct peers_election_options options = {

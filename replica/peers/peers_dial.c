@@ -16,6 +16,10 @@
  * cost a member that has moved or is behind NAT its wire, so a new wire is no reason for another.
  * The line needs a call again only after the member was out of reach, or has asked for one there.
  * The loss of such a call before its first vote is no reason: only a proxy may have been there.
+ *
+ * A peer with a higher ID that gets calls and does not call back may refuse this server as a clone.
+ * Further calls stay open briefly, so that it can say so (peers_probe.c). The first ones do not,
+ * because a peer with optional SASL calls back only when the call has ended.
  */
 #include "replica/peers/peers_impl.h"
 
@@ -187,6 +191,31 @@ void peer_note_failed_dial(struct peer *peer, const struct conn *conn, bool is_c
 	peer_tell_reach_if_news(peer, ELECTION_UNREACHABLE);
 }
 
+static void end_call(struct wire *wire)
+{
+	log_closed("election", conn_peer(wire->conn), "the peer has the higher ID and calls back");
+	conn_close_after_flush(wire->conn);
+	wire_free(wire);
+}
+
+static void end_call_if_due(struct peer *peer)
+{
+	struct wire *call = peer->dial;
+
+	if (!call || !call->awaits_refusal)
+		return;
+	if (call->begin_ms + PEERS_REFUSAL_WAIT_MS > peers_now_ms(peer->peers))
+		peers_wake_at(peer->peers, call->begin_ms + PEERS_REFUSAL_WAIT_MS);
+	else
+		end_call(call);
+}
+
+static bool has_ignored_calls(const struct peer *peer)
+{
+	return !peer->wire && peer->reach == ELECTION_REACHABLE &&
+	       peer->pause_ms >= PEERS_IGNORED_PAUSE_MS;
+}
+
 /* The peer knows who this is. */
 static void finish_call(struct wire *wire)
 {
@@ -206,9 +235,13 @@ static void finish_call(struct wire *wire)
 		return;
 	}
 	/* The lost challenge: it calls back now. */
-	log_closed("election", conn_peer(wire->conn), "the peer has the higher ID and calls back");
-	conn_close_after_flush(wire->conn);
-	wire_free(wire);
+	if (has_ignored_calls(peer)) {
+		wire->awaits_refusal = true;
+		wire->begin_ms = peers_now_ms(peer->peers);
+		peers_wake_at(peer->peers, wire->begin_ms + PEERS_REFUSAL_WAIT_MS);
+	} else {
+		end_call(wire);
+	}
 	pause_dialing(peer);
 	peer_tell_reach_if_news(peer, ELECTION_REACHABLE);
 }
@@ -377,6 +410,7 @@ void peer_dial_on_time(struct peer *peer)
 		give_up_sasl(peer);
 		return;
 	}
+	end_call_if_due(peer);
 	end_check_if_due(peer);
 	dial_back_if_due(peer);
 	peer_dial_if_wanted(peer);

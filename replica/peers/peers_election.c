@@ -267,7 +267,8 @@ static msec_t acknowledge_ms(const struct peers_election *peers)
 /* The wire may be a clone's, and the original connects only if this server's call reaches it. */
 static bool must_finish_call(const struct peer *peer, const struct wire *wire)
 {
-	return peer->server && peer->dial && !peer->dial->is_check && !peer_is_at_line(peer, wire);
+	return peer->server && peer->dial && !peer->dial->is_check && !peer->dial->awaits_refusal &&
+	       !peer_is_at_line(peer, wire);
 }
 
 void peer_adopt(struct peer *peer, struct wire *wire)
@@ -364,12 +365,13 @@ static bool admit_newcomer(struct peers_election *peers)
 		if (!peer_has_failed_probe(peer))
 			continue;
 		peer->newcomer = NULL;
-		if (newcomer->wire) {
+		if (peer->sid < peers->options.myid) {
+			wire_drop(newcomer->wire, "this server has the higher ID and calls back");
+			call_back(peer, &newcomer->initiation);
+		} else if (newcomer->wire) {
 			newcomer->wire->newcomer = NULL;
 			conn_resume(newcomer->wire->conn);
 			peer_adopt(peer, newcomer->wire);
-		} else if (peer->sid < peers->options.myid) {
-			call_back(peer, &newcomer->initiation);
 		}
 		free(newcomer);
 		return true;
@@ -383,7 +385,6 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 	struct peers_election *peers = wire->peers;
 	int64_t sid = initiation->sid;
 	struct peer *peer;
-	bool must_wait;
 
 	if (sid == INITIATION_ANONYMOUS)
 		sid = peers->anonymous_next--;
@@ -401,18 +402,18 @@ static bool welcome(struct wire *wire, const struct initiation *initiation)
 		wire_drop(wire, "the peer has a newer connection");
 		return false;
 	}
-	must_wait = peer_begin_probe(peer, wire, initiation);
-	if (sid > peers->options.myid) {
-		if (must_wait)
-			hold_wire(peer->newcomer, wire);
-		else
-			peer_adopt(peer, wire);
-		return !must_wait;
+	if (sid < peers->options.myid)
+		peer->called_with_sasl = wire->had_sasl;
+	if (peer_begin_probe(peer, wire, initiation)) {
+		hold_wire(peer->newcomer, wire);
+		return false;
 	}
-	peer->called_with_sasl = wire->had_sasl;
+	if (sid > peers->options.myid) {
+		peer_adopt(peer, wire);
+		return true;
+	}
 	wire_drop(wire, "this server has the higher ID and calls back");
-	if (!must_wait)
-		call_back(peer, initiation);
+	call_back(peer, initiation);
 	return false;
 }
 
@@ -487,7 +488,7 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 	if (size - LENGTH_SIZE < length)
 		return 0;
 	frame = bytes_of(data + LENGTH_SIZE, length);
-	if (wire_take_probe(wire, frame))
+	if (wire_take_probe(wire, frame) || wire->awaits_refusal)
 		return LENGTH_SIZE + length;
 	if (!is_notification(peers, frame)) {
 		refuse(wire, "server %" PRId64 " sent %u bytes that are not a valid notification",
@@ -530,6 +531,7 @@ static void on_closed(struct conn *conn, int error, void *data)
 	struct peer *peer = wire->peer;
 	bool was_dial = peer && peer->dial == wire;
 	bool was_check = wire->is_check;
+	bool was_made_call = wire->awaits_refusal;
 	msec_t lasted_ms = peers_now_ms(wire->peers) - wire->begin_ms;
 
 	if (!peer)
@@ -543,7 +545,9 @@ static void on_closed(struct conn *conn, int error, void *data)
 		caller->called_with_sasl = false;
 		call_back(caller, &initiation);
 	}
-	if (was_dial)
+	if (was_made_call)
+		peer_dial_if_wanted(peer);
+	else if (was_dial)
 		peer_note_failed_dial(peer, conn, was_check, error);
 	else if (peer)
 		peer_lose(peer, lasted_ms, error);

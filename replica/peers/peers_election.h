@@ -75,6 +75,9 @@ enum {
 	PEERS_DOUBT_MS = 10000,
 	/* Refused connections prove a second server only if they are this far apart. */
 	PEERS_LATE_CALL_MS = 1000,
+	/* Once the pause between calls is this long, each call waits so long for a refusal. */
+	PEERS_IGNORED_PAUSE_MS = 800,
+	PEERS_REFUSAL_WAIT_MS = 500,
 	/* The limit of peers_election_awaits. It covers a DNS cache of 30 s, and the next call. */
 	PEERS_ARRIVAL_MS_MAX = 60000,
 };
@@ -115,6 +118,8 @@ struct peers_election_events {
 	bool (*is_foreign)(int64_t sid, void *data);
 	/* A second server with a member's ID was refused. The addresses are those of conn_peer. */
 	void (*duplicate)(int64_t sid, const char *kept, const char *refused, void *data);
+	/* That server refuses this one, because another with its ID answers. Call nothing here. */
+	void (*refused)(int64_t sid, void *data);
 };
 
 /*

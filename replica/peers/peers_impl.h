@@ -35,6 +35,7 @@ struct wire {
 	bool is_check;
 	bool is_to_line;               /* It was dialed to an address of the server line. */
 	bool is_held;                  /* a check that is connected */
+	bool awaits_refusal;           /* a call that is made, and left open (peers_dial.c) */
 	struct peers_sasl *sasl;       /* NULL: nobody asks who it is, or all is said */
 	bool had_sasl;                 /* accepted: it has authenticated */
 	struct initiation *initiation; /* accepted: what it has said before that */
@@ -58,7 +59,7 @@ struct wire {
 
 /* A newcomer has connected with the ID of a peer that has a wire. */
 struct newcomer {
-	struct wire *wire; /* It is NULL if the newcomer wants to be called back, or has left. */
+	struct wire *wire; /* It is NULL if the newcomer has left. */
 	struct initiation initiation;
 	char address[CONN_ADDRESS_SIZE];
 	int64_t token;

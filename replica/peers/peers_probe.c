@@ -13,6 +13,11 @@
  *
  * A probe with the token 0 is not about a newcomer. Its answer ends with one more byte: whether the
  * sender has reached the receiver's server line (peers_arrival.c). Release 1.2.0 omits that byte.
+ *
+ * A newcomer that keeps being refused gets an answer with the token -1 before its connection is
+ * closed, and so learns why. Release 1.2.0 and Apache's server ignore it. A newcomer with the lower
+ * ID only asks to be called back, so it reads that answer only after an unanswered call
+ * (peers_dial.c).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -24,7 +29,7 @@
 #include "src/base/mem.h"
 #include "src/zk/jute.h"
 
-enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021, LINE_TOKEN = 0 };
+enum { QUESTION = 0x7a6b703f, ANSWER = 0x7a6b7021, LINE_TOKEN = 0, REFUSAL_TOKEN = -1 };
 
 /*
  * Behind NAT the wire is never at the line, but a call to the line gets through (peers_dial.c).
@@ -36,17 +41,17 @@ static bool knows_line(const struct peer *peer)
 	return !peer->server || peer->has_reached_line || peer_is_at_line(peer, peer->wire);
 }
 
-static void send_probe(struct wire *wire, int32_t kind, int64_t token)
+static void send_probe(const struct peer *peer, struct wire *wire, int32_t kind, int64_t token)
 {
 	size_t begin = conn_frame_begin(wire->conn);
 	struct buf *output = conn_output(wire->conn);
 
 	jute_write_int(output, kind);
 	jute_write_long(output, wire->peers->options.myid);
-	jute_write_long(output, wire->peer->sid);
+	jute_write_long(output, peer->sid);
 	jute_write_long(output, token);
 	if (kind == ANSWER && token == LINE_TOKEN)
-		jute_write_boolean(output, knows_line(wire->peer));
+		jute_write_boolean(output, knows_line(peer));
 	conn_frame_end(wire->conn, begin);
 	conn_flush(wire->conn);
 }
@@ -119,7 +124,7 @@ bool peer_begin_probe(struct peer *peer, const struct wire *wire,
 	newcomer->token = (int64_t)wire->number;
 	(void)snprintf(newcomer->address, sizeof(newcomer->address), "%s",
 		       conn_peer(wire->conn)); /* it fits */
-	send_probe(peer->wire, QUESTION, newcomer->token);
+	send_probe(peer, peer->wire, QUESTION, newcomer->token);
 	return true;
 }
 
@@ -131,6 +136,18 @@ void peer_drop_newcomer(struct peer *peer, const char *why)
 	peer->newcomer = NULL;
 }
 
+static void tell_newcomer(struct peer *peer)
+{
+	struct wire *wire = peer->newcomer->wire;
+
+	if (!wire)
+		return;
+	send_probe(peer, wire, ANSWER, REFUSAL_TOKEN);
+	log_closed("election", conn_peer(wire->conn), "another server with its ID still answers");
+	conn_close_after_flush(wire->conn);
+	wire_free(wire);
+}
+
 static void refuse_newcomer(struct peer *peer)
 {
 	struct peers_election *peers = peer->peers;
@@ -139,15 +156,17 @@ static void refuse_newcomer(struct peer *peer)
 	if (wire->refused_ms == 0 || peers_now_ms(peers) - wire->refused_ms >= DUPLICATE_MEMORY_MS)
 		wire->first_refused_ms = peers_now_ms(peers);
 	wire->refused_ms = peers_now_ms(peers);
-	if (has_duplicate(wire))
+	if (has_duplicate(wire)) {
 		peers->events.duplicate(peer->sid, conn_peer(wire->conn), peer->newcomer->address,
 					peers->data);
+		tell_newcomer(peer);
+	}
 	peer_drop_newcomer(peer, "another server with its ID still answers");
 }
 
 void wire_ask_about_line(struct wire *wire)
 {
-	send_probe(wire, QUESTION, LINE_TOKEN);
+	send_probe(wire->peer, wire, QUESTION, LINE_TOKEN);
 }
 
 static void take_answer_about_line(struct peer *peer, struct jute_reader *reader)
@@ -170,10 +189,16 @@ bool wire_take_probe(struct wire *wire, struct bytes frame)
 	token = jute_read_long(&reader);
 	if (reader.error || (kind != QUESTION && kind != ANSWER))
 		return false;
-	if (wire != peer->wire || sender != peer->sid || receiver != wire->peers->options.myid)
+	if (sender != peer->sid || receiver != wire->peers->options.myid)
+		return true;
+	if (kind == ANSWER && token == REFUSAL_TOKEN) {
+		wire->peers->events.refused(peer->sid, wire->peers->data);
+		return true;
+	}
+	if (wire != peer->wire)
 		return true;
 	if (kind == QUESTION)
-		send_probe(wire, ANSWER, token);
+		send_probe(peer, wire, ANSWER, token);
 	else if (token == LINE_TOKEN)
 		take_answer_about_line(peer, &reader);
 	else if (peer->newcomer && token == peer->newcomer->token)

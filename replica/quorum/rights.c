@@ -128,7 +128,7 @@ static const struct rights_words words[] = {
 	[RIGHTS_GROUP_VOTING] = {ENSEMBLE_LOOKING, NULL, NULL},
 	[RIGHTS_GROUP_EMPTY] = {ENSEMBLE_EMPTY, "Empty, without a vote", NULL},
 	[RIGHTS_GROUP_UNCONFIRMED] = {ENSEMBLE_UNCONFIRMED, "With data but without a vote", NULL},
-	[RIGHTS_GROUP_DAMAGED] = {ENSEMBLE_UNCONFIRMED, "Damaged", "has damaged data"},
+	[RIGHTS_GROUP_DAMAGED] = {ENSEMBLE_DAMAGED, "Damaged", "has damaged data"},
 	[RIGHTS_GROUP_FOREIGN] = {ENSEMBLE_FOREIGN, "With another history", "has another history"},
 };
 

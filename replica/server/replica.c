@@ -502,6 +502,11 @@ void replica_set_reachable(struct replica *replica, int64_t sid, enum election_r
 	zab_set_reachable(replica->zab, sid, reach);
 }
 
+void replica_note_refused(struct replica *replica, int64_t sid)
+{
+	zab_note_refused(replica->zab, sid);
+}
+
 void replica_link_accepted(struct replica *replica, zab_link_t link)
 {
 	zab_link_accepted(replica->zab, link);

@@ -125,6 +125,7 @@ void replica_set_intake(struct replica *replica, bool allowed);
 void replica_notification(struct replica *replica, int64_t sid, struct bytes bytes);
 void replica_repeat_vote(struct replica *replica, int64_t sid);
 void replica_set_reachable(struct replica *replica, int64_t sid, enum election_reach reach);
+void replica_note_refused(struct replica *replica, int64_t sid);
 void replica_link_accepted(struct replica *replica, zab_link_t link);
 void replica_connected(struct replica *replica, zab_link_t link);
 void replica_link_closed(struct replica *replica, zab_link_t link);

@@ -136,6 +136,7 @@ void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes
 	contact->reach = ELECTION_REACHABLE;
 	contact->heard_ms = contact->voted_ms = zab->now_ms;
 	contact->state = notification.state;
+	contact->has_refused = false;
 	if (claim_read(notification.rest, &claim))
 		note_claim(&zab->contacts, contact, &claim);
 	else
@@ -152,6 +153,22 @@ void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach
 	if (reach == ELECTION_UNREACHABLE)
 		contact->voted_ms = CONTACT_NEVER;
 	zab->view.is_due = true;
+}
+
+void zab_note_refused(struct zab *zab, int64_t sid)
+{
+	struct contact *contact = contacts_edit(zab, sid);
+
+	if (contact && !zab->is_serving)
+		contact->has_refused = true;
+}
+
+bool contacts_is_refused(const struct zab *zab)
+{
+	for (size_t i = 0; i < zab->contacts.count; i++)
+		if (zab->contacts.items[i].has_refused)
+			return true;
+	return false;
 }
 
 bool contacts_has_recent_vote(const struct zab *zab, const struct contact *contact)

@@ -33,6 +33,8 @@ struct contact {
 
 	uint64_t replaced_process; /* It voted before the present one (zab/duplicate.h); or 0. */
 	uint64_t foreign_process;  /* The log has reported the data of this process as foreign. */
+	/* It took this server for a clone. That lasts until it votes here, or this one serves. */
+	bool has_refused;
 
 	/* No handover for lack of memory goes to this process before that time. */
 	uint64_t resting_process;
@@ -71,6 +73,8 @@ bool contacts_is_joiner(const struct zab *zab, const struct contact *contact);
 
 void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes);
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);
+/* Whether any member has refused this server as a clone. */
+bool contacts_is_refused(const struct zab *zab);
 /* Whether its last notification is recent enough to say what it does now. */
 bool contacts_has_recent_vote(const struct zab *zab, const struct contact *contact);
 

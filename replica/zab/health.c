@@ -3,16 +3,16 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "replica/zab/contacts.h"
 #include "replica/zab/destination.h"
 #include "replica/zab/storage.h"
 #include "replica/zab/suspect.h"
 #include "replica/zab/view.h"
 #include "replica/zab/waiting.h"
 #include "replica/zab/zab_impl.h"
+#include "src/zk/ensemble_text.h"
 
 #define MANUAL "zkfsd-operations(7)"
-
-enum { LISTED_MAX = 8 };
 
 /* What a state means and what helps, most urgent first. The subject is "Server 3". */
 static const struct {
@@ -39,6 +39,10 @@ static const struct {
 	 "log."},
 	{ENSEMBLE_LAGGING, "does not log transactions in time", "do not log transactions in time",
 	 "Clients read old data there. Check the disk, the CPU and the network."},
+	{ENSEMBLE_DAMAGED, "has given up damaged data, and has no vote",
+	 "have given up damaged data, and have no vote",
+	 "Such a server gets new data from a leader that the others elect. Keep its directory "
+	 "zkfs-1/damaged until then: it may hold the last copy of some writes."},
 	{ENSEMBLE_EMPTY, "has no data and no vote", "have no data and no vote",
 	 "An empty server gets both from a leader. If that does not happen, check that it can "
 	 "reach "
@@ -75,21 +79,9 @@ static size_t count_in(const struct ensemble_view *view, enum ensemble_state sta
 	return count;
 }
 
-/* "Server 3", "Servers 2 and 3", "Servers 1, 2 and 3" */
-static void list(const struct ensemble_view *view, enum ensemble_state state, struct buf *text)
+static bool is_in_state(const struct ensemble_member *member, const void *state)
 {
-	size_t count = count_in(view, state), listed = 0;
-
-	buf_append_text(text, count > 1 ? "Servers " : "Server ");
-	for (size_t i = 0; i < view->member_count && listed < LISTED_MAX; i++) {
-		if (view->members[i].state != state)
-			continue;
-		if (listed++ > 0)
-			buf_append_text(text, listed == count ? " and " : ", ");
-		buf_printf(text, "%lld", (long long)view->members[i].sid);
-	}
-	if (listed < count)
-		buf_printf(text, " and %zu more", count - listed);
+	return member->state == *(const enum ensemble_state *)state;
 }
 
 /* Without a leader, it is normal to look for one. */
@@ -104,13 +96,13 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 
 	buf_init(&who, ENSEMBLE_TEXT_SIZE);
 	for (size_t i = 0; i < sizeof(findings) / sizeof(findings[0]); i++) {
-		size_t count = count_in(view, findings[i].state);
+		size_t count;
 
+		buf_reset(&who);
+		count = ensemble_write_servers(&who, view, is_in_state, &findings[i].state);
 		if (count == 0 || !is_finding(zab, findings[i].state))
 			continue;
-		buf_reset(&who);
-		list(view, findings[i].state, &who);
-		ensemble_advise(view, "%.*s %s. %s", (int)who.size, (const char *)who.data,
+		ensemble_advise(view, "S%.*s %s. %s", (int)who.size - 1, (const char *)who.data + 1,
 				count > 1 ? findings[i].plural : findings[i].singular,
 				findings[i].remedy);
 	}
@@ -188,15 +180,90 @@ static const struct ensemble_member *find_leader(const struct ensemble_view *vie
 	return NULL;
 }
 
+static bool is_absent_voter(const struct ensemble_member *member, const void *data)
+{
+	return member->is_voter &&
+	       (member->state == ENSEMBLE_UNREACHABLE || member->state == ENSEMBLE_SILENT);
+}
+
+/* A server exits when its disk is full. */
+static bool may_have_full_disk(const struct ensemble_member *member, const void *data)
+{
+	return is_absent_voter(member, data) &&
+	       ensemble_has_warning(&member->checkup, ENSEMBLE_KIND_SPACE);
+}
+
+/* Writes nothing unless a member passes the filter. */
+static bool write_sentence(struct buf *text, const struct ensemble_view *view, const char *before,
+			   ensemble_filter_fn *filter, const char *after)
+{
+	size_t begin = text->size;
+
+	buf_append_text(text, before);
+	if (ensemble_write_servers(text, view, filter, NULL) == 0) {
+		buf_truncate(text, begin);
+		return false;
+	}
+	buf_append_text(text, after);
+	return true;
+}
+
+static void summarize_election(const struct zab *zab, struct ensemble_view *view)
+{
+	struct buf remedy;
+
+	buf_init(&remedy, ENSEMBLE_TEXT_SIZE);
+	if (find_leader(view) ||
+	    !write_sentence(&remedy, view, " Start or reconnect ", is_absent_voter, "."))
+		buf_append_text(&remedy, " Follow the advice below.");
+	else
+		(void)write_sentence(&remedy, view, " First free disk space on ",
+				     may_have_full_disk,
+				     ", where little was left."); /* It is optional. */
+	summarize(view, "%sThis server has no leader, and accepts no writes.%.*s",
+		  zab_may_be_cut_off(zab) ? "The other servers may be serving. " : "",
+		  (int)remedy.size, (const char *)remedy.data);
+	buf_release(&remedy);
+}
+
+static bool advise_on_reason(const struct zab *zab, struct ensemble_view *view)
+{
+	char reason[ZAB_REASON_SIZE_MAX];
+
+	if (!zab_why_no_leader(zab, reason))
+		return false;
+	ensemble_advise(view, "%c%s.", reason[0] - 'a' + 'A', reason + 1);
+	return true;
+}
+
+static void advise_on_progress(const struct zab *zab, struct ensemble_view *view)
+{
+	if (!zab_is_drained(zab))
+		ensemble_advise(view, "This server cannot vote before its disk has finished "
+				      "writing. If that lasts, check the disk.");
+	else if (!zab->strangers.has_said_kept_out)
+		ensemble_advise(view, "An election is in progress. If it lasts, check that all "
+				      "voters can reach each other's election and quorum ports.");
+}
+
+/* A clone learns nothing about the others, so it gives no advice on them. */
+static void explain_refusal(const struct zab *zab, struct ensemble_view *view)
+{
+	summarize(view,
+		  "This server accepts no writes: it was refused as a clone, because another "
+		  "server was running with ID %lld. Stop the wrong one. The other servers may be "
+		  "serving.",
+		  (long long)view->self);
+	(void)advise_on_reason(zab, view); /* The summary is enough. */
+}
+
 /* Where the others have a leader, advice on a lost quorum would be dangerous. */
 static void explain_election(const struct zab *zab, struct ensemble_view *view)
 {
 	const struct ensemble_member *newest = ensemble_find(view, view->newest);
 	const struct ensemble_member *leader = find_leader(view);
-	char reason[ZAB_REASON_SIZE_MAX];
 
-	summarize(view, "%sThis server has no leader, and accepts no writes.",
-		  zab_may_be_cut_off(zab) ? "The other servers may be serving. " : "");
+	summarize_election(zab, view);
 	if (leader) {
 		ensemble_advise(
 			view,
@@ -205,15 +272,10 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 			(long long)leader->sid, (long long)leader->sid);
 		return;
 	}
-	if (zab_why_no_leader(zab, reason))
-		ensemble_advise(view, "%c%s.", reason[0] - 'a' + 'A', reason + 1);
-	else if (!zab_is_drained(zab))
-		ensemble_advise(view, "This server cannot vote before its disk has finished "
-				      "writing. If that lasts, check the disk.");
-	else if (!zab->strangers.has_said_kept_out)
-		ensemble_advise(view, "An election is in progress. If it lasts, check that all "
-				      "voters can reach each other's election and quorum ports.");
-	if (newest)
+	if (!advise_on_reason(zab, view))
+		advise_on_progress(zab, view);
+	/* A serving ensemble has newer data, and so may the files that a member has given up. */
+	if (newest && !zab_may_be_cut_off(zab) && count_in(view, ENSEMBLE_DAMAGED) == 0)
 		ensemble_advise(view,
 				"Of the voters that answer, server %lld has the newest data: zxid "
 				"0x%llx.",
@@ -223,19 +285,23 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 static void explain_joining(const struct zab *zab, struct ensemble_view *view)
 {
 	if (!zab->follow) {
-		summarize(view, "This server was elected, and waits for a quorum to follow it.");
+		summarize(view, "This server was elected, and waits for a quorum to follow it. It "
+				"accepts no writes until then.");
 		ensemble_advise(view,
 				"If that lasts, check that the others can reach this server's "
 				"quorum port, and check the disks.");
 	} else if (zab->follow->phase == FOLLOW_CONNECTING) {
-		summarize(view, "This server is not connected to its leader, server %lld.",
+		summarize(view,
+			  "This server is not connected to its leader, server %lld, and accepts no "
+			  "writes. Follow the advice below.",
 			  (long long)zab->follow->leader);
 		ensemble_advise(
 			view, "Check that the quorum port of server %lld can be reached from here.",
 			(long long)zab->follow->leader);
 	} else {
 		summarize(view,
-			  "This server is catching up with server %lld, and serves after that.",
+			  "This server is catching up with server %lld, and accepts no writes "
+			  "until then.",
 			  (long long)zab->follow->leader);
 	}
 }
@@ -252,13 +318,18 @@ static void advise_on_address(const struct zab *zab, struct ensemble_view *view)
 
 void health_describe(const struct zab *zab, struct ensemble_view *view)
 {
+	if (zab->state == ZAB_LOOKING && contacts_is_refused(zab)) {
+		explain_refusal(zab, view);
+		return;
+	}
 	if (!zab->is_serving && zab->state == ZAB_LOOKING)
 		explain_election(zab, view);
 	else if (!zab->is_serving)
 		explain_joining(zab, view);
 	else if (view->grade == ENSEMBLE_NOT_SERVING)
 		summarize(view,
-			  "Server %lld leads, but too few voters keep up with it: writes wait.",
+			  "Server %lld leads, but too few voters keep up with it: writes wait. "
+			  "Follow the advice below.",
 			  (long long)view->leader);
 	else if (view->tolerated_failures == ENSEMBLE_NOT_KNOWN)
 		write_without_view(zab, view);

@@ -339,6 +339,8 @@ static int64_t find_newest(const struct zab *zab, const struct ensemble_view *vi
 static void grade_without_leader(const struct zab *zab, struct ensemble_view *view)
 {
 	view->grade = ENSEMBLE_NOT_SERVING;
+	if (contacts_is_refused(zab))
+		return;
 	view->newest = find_newest(zab, view, ENSEMBLE_LOOKING);
 	if (view->newest == ENSEMBLE_NOT_KNOWN)
 		view->newest = find_newest(zab, view, ENSEMBLE_UNCONFIRMED);

@@ -21,8 +21,11 @@ void view_note_role(struct zab *zab)
 {
 	zab->view.is_due = true;
 	zab->view.progress = (struct zab_progress){0};
-	for (size_t i = 0; i < zab->contacts.count; i++)
+	for (size_t i = 0; i < zab->contacts.count; i++) {
 		zab->contacts.items[i].reported_ms = CONTACT_NEVER;
+		if (zab->is_serving)
+			zab->contacts.items[i].has_refused = false;
+	}
 	/* An election can end within the event that began it. */
 	if (!zab->is_serving && zab->view.grade != ENSEMBLE_NOT_SERVING) {
 		zab->view.grade = ENSEMBLE_NOT_SERVING;

@@ -19,6 +19,9 @@ enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000, LISTED_MAX = 6 };
 /* A recovery beside a serving ensemble would split it, so this precedes any other advice. */
 #define ASK_OTHERS "the other servers may be serving: ask them with zkcli status. If they are not: "
 
+#define READ_ON_RECOVERY "read \"Recover from a lost quorum\" in " MANUAL
+#define READ_ON_DAMAGE   "read \"Damaged data\" in " MANUAL
+
 /* ---- who is there ---- */
 
 struct census {
@@ -110,6 +113,35 @@ bool zab_may_be_cut_off(const struct zab *zab)
 	return zab_is_quorum(zab, &others);
 }
 
+/*
+ * A recovery or a restore loses what only other disks have. So its command is named only if every
+ * voter answers and has no leader: a server that gets no answer may be a clone.
+ */
+static bool knows_all_voters(const struct zab *zab, const struct census *census)
+{
+	return census->silent.count == 0 && !zab_may_be_cut_off(zab);
+}
+
+/* The files that a member has given up may hold the last writes. */
+static bool may_offer_recovery(const struct zab *zab, const struct census *census)
+{
+	return knows_all_voters(zab, census) && census->newest != ZAB_NOBODY &&
+	       census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 && !zab_traits(zab).is_given_up;
+}
+
+/* This continues a sentence that begins with the condition. */
+static void advise_on_recovery(const struct zab *zab, const struct census *census, struct buf *text)
+{
+	if (!may_offer_recovery(zab, census)) {
+		buf_append_text(text, READ_ON_RECOVERY);
+		return;
+	}
+	buf_printf(text,
+		   "stop the survivor with the newest data (here server %lld, zxid 0x%llx), run "
+		   "\"zkfsd --recover zoo.cfg\" on it, and start it. First " READ_ON_RECOVERY,
+		   (long long)census->newest, (unsigned long long)census->newest_disk->logged);
+}
+
 /* ---- the reasons; each writes nothing if it does not apply ---- */
 
 static bool could_vote_for_me(const void *data, int64_t sid)
@@ -119,6 +151,26 @@ static bool could_vote_for_me(const void *data, int64_t sid)
 
 	return sid == election->myid || (peer && peer->reach != ELECTION_UNREACHABLE &&
 					 peer->is_looking && rights_has_vote(peer->disk.standing));
+}
+
+static void explain_refusal(const struct zab *zab, struct buf *text)
+{
+	struct zab_voters refusers;
+
+	if (!contacts_is_refused(zab))
+		return;
+	zab_voters_init(zab, &refusers);
+	for (size_t i = 0; i < zab->election.peer_count; i++)
+		if (contacts_get(zab, zab->election.peers[i].sid)->has_refused)
+			zab_voters_add(&refusers, zab->election.peers[i].sid);
+	buf_printf(text,
+		   "this server was refused as a clone: another server was running with ID %lld.",
+		   (long long)zab->config.myid);
+	list(text, "Refused by", &refusers);
+	buf_append_text(text,
+			" Their status names both addresses. Stop the wrong server, or correct "
+			"its myid and server lines. This server's data may be out of date, so "
+			"do not continue from it");
 }
 
 /* A server without an ID cannot tell which of the two belongs to its own ensemble. */
@@ -174,8 +226,8 @@ static void explain_changed_lines(const struct zab *zab, const struct census *ce
 	voter_set_write_text(text, unmet);
 	buf_append_text(text,
 			". Restart them with the same lines; if too few of them are still voters, "
-			"go back and shrink in steps. If they are lost for good, zkfsd "
-			"--recover continues without them: see " MANUAL);
+			"go back and shrink in steps. If they are lost for good, ");
+	advise_on_recovery(zab, census, text);
 }
 
 /* New servers wait for all voters, and each for those of its own configuration. */
@@ -206,11 +258,15 @@ static void explain_damage(const struct zab *zab, const struct census *census, s
 		return;
 	buf_append_text(text, "too few voters have undamaged data to elect a leader.");
 	list_those_without_vote(text, census);
-	buf_append_text(
-		text,
-		" Start all voters. If that is not enough, run \"zkfsd --salvage DIR zoo.cfg\" on "
-		"the damaged ones and --backup on the others, and restore the best "
-		"copy on all. Read \"Damaged data\" in " MANUAL);
+	if (!knows_all_voters(zab, census)) {
+		buf_append_text(text, " Start all voters. If that is not enough, " READ_ON_DAMAGE);
+		return;
+	}
+	buf_append_text(text,
+			" Run \"zkfsd --salvage DIR zoo.cfg\" on the damaged ones, and "
+			"\"zkfsd --backup DIR zoo.cfg\" on the others. Then stop all, run "
+			"\"zkfsd --restore DIR zoo.cfg\" with the best copy on each, and start "
+			"them. First " READ_ON_DAMAGE);
 }
 
 static void explain_data_without_vote(const struct zab *zab, const struct census *census,
@@ -238,8 +294,7 @@ static void explain_data_without_vote(const struct zab *zab, const struct census
 		   "ensemble, or when a leader has brought it in sync. Server %lld %s",
 		   rights.data, (long long)sid, obstacle);
 	if (census->newest != ZAB_NOBODY)
-		buf_append_text(text, ". If a quorum of disks is lost for good, zkfsd --recover "
-				      "continues from one survivor: see " MANUAL);
+		buf_append_text(text, ". If a quorum of disks is lost for good, " READ_ON_RECOVERY);
 }
 
 static void explain_initialize(const struct zab *zab, const struct census *census, struct buf *text)
@@ -265,11 +320,12 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 	buf_append_text(text, "no leader can be elected here: the voters that answer and have the "
 			      "ensemble's data are no quorum.");
 	list_those_without_vote(text, census);
-	buf_printf(text,
-		   " Bring back a server with its data. If that is lost for good, stop the "
-		   "survivor with the newest data (here server %lld, zxid 0x%llx) and run zkfsd "
-		   "--recover on it: see " MANUAL,
-		   (long long)census->newest, (unsigned long long)census->newest_disk->logged);
+	if (census->silent.count > 0 && zab_may_be_cut_off(zab))
+		buf_append_text(text,
+				" A clone gets no answer either, so check that no other server "
+				"has this ID.");
+	buf_append_text(text, " Bring back a server with its data. If that is lost for good, ");
+	advise_on_recovery(zab, census, text);
 }
 
 static void explain_empty(const struct zab *zab, const struct census *census, struct buf *text)
@@ -288,8 +344,7 @@ static void explain_empty(const struct zab *zab, const struct census *census, st
 	else
 		return;
 	list(text, "Not answering", &census->silent);
-	buf_append_text(text, " If a quorum of disks was lost, run zkfsd --recover on a survivor "
-			      "and start it: see " MANUAL);
+	buf_append_text(text, " If a quorum of disks was lost, " READ_ON_RECOVERY);
 }
 
 static void find_reason(const struct zab *zab, struct buf *text)
@@ -318,19 +373,20 @@ static bool is_waiting(const struct zab *zab)
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 {
 	struct buf reason;
-	bool is_about_address;
+	bool is_about_identity;
 
 	text[0] = '\0';
 	if (zab->state != ZAB_LOOKING || !zab->looking.is_electing)
 		return false;
 	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
+	explain_refusal(zab, &reason);
 	explain_two_ensembles(zab, &reason);
 	explain_unheard_leader(zab, &reason);
-	is_about_address = reason.size > 0;
+	is_about_identity = reason.size > 0;
 	find_reason(zab, &reason);
 	if (reason.size > 0)
 		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%s%.*s",
-			       !is_about_address && zab_may_be_cut_off(zab) ? ASK_OTHERS : "",
+			       !is_about_identity && zab_may_be_cut_off(zab) ? ASK_OTHERS : "",
 			       (int)reason.size, (const char *)reason.data); /* a long one is cut */
 	buf_release(&reason);
 	return text[0] != '\0';

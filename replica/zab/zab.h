@@ -204,6 +204,11 @@ void zab_notification(struct zab *zab, int64_t sid, struct bytes bytes);
 void zab_repeat_vote(struct zab *zab, int64_t sid);
 /* Of the server, not of a socket: a connection that another replaces is REACHABLE again at once. */
 void zab_set_reachable(struct zab *zab, int64_t sid, enum election_reach reach);
+/*
+ * That member refuses this server, because another one has its ID (zab/duplicate.h). Only the
+ * status and the log depend on this, and it causes no action.
+ */
+void zab_note_refused(struct zab *zab, int64_t sid);
 
 /* ---- events: links ---- */
 

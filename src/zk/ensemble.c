@@ -203,6 +203,7 @@ const char *ensemble_state_name(enum ensemble_state state)
 		[ENSEMBLE_FOREIGN] = "foreign",
 		[ENSEMBLE_SERVING] = "serving",
 		[ENSEMBLE_DIVERGED] = "diverged",
+		[ENSEMBLE_DAMAGED] = "damaged",
 	};
 
 	return names[state];

@@ -68,6 +68,7 @@ enum ensemble_state {
 	ENSEMBLE_FOREIGN,      /* its data has another history, so it is kept out */
 	ENSEMBLE_SERVING,      /* it says that it serves; its lag is not known */
 	ENSEMBLE_DIVERGED,     /* its tree differs from that of another member */
+	ENSEMBLE_DAMAGED,      /* it has given up its damaged data, and waits for a leader's */
 	ENSEMBLE_STATE_COUNT,
 };
 

@@ -59,6 +59,11 @@ static void note_duplicate(int64_t sid, const char *kept, const char *refused, v
 	((struct fixture *)data)->duplicate_count++;
 }
 
+static void note_refused(int64_t sid, void *data)
+{
+	((struct fixture *)data)->refused_by = sid;
+}
+
 int at(int64_t sid)
 {
 	int i = 0;
@@ -113,6 +118,7 @@ void start(struct fixture *f)
 		.reach = note_reach,
 		.is_foreign = is_foreign,
 		.duplicate = note_duplicate,
+		.refused = note_refused,
 	};
 	struct peers_places places;
 	struct peers_election_options options = {

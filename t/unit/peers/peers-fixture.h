@@ -27,6 +27,7 @@ struct fixture {
 	size_t reach_count;
 	size_t unreachable_count; /* of these */
 	size_t duplicate_count;
+	int64_t refused_by;
 	bool is_foreign; /* All peers belong to another ensemble. */
 };
 

@@ -1,4 +1,5 @@
 /* Two servers with one ID connect to the election port (replica/peers/peers_probe.c). */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -15,6 +16,8 @@
 #include "t/unit/peers/peers-fixture.h"
 
 enum { SID = 7, LOWER_SID = 1, PROBE_SIZE = 28 };
+
+#define REFUSAL_TOKEN UINT64_MAX
 
 static int connect_peer(struct fixture *f)
 {
@@ -90,9 +93,13 @@ static void refuse_second(struct fixture *f, int member, msec_t pause_ms)
 	int second = connect_second(f);
 	uint64_t token = expect_probe(f, member, "zkp?");
 	msec_t end_ms = loop_now_ms(&f->loop) + pause_ms;
+	char byte;
 
 	turn_until(f, loop_now_ms(&f->loop) >= end_ms);
 	send_probe(member, "zkp!", SID, MYID, token);
+	turn_until(f, recv(second, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN);
+	if (f->duplicate_count > 0)
+		assert_int_equal(expect_probe(f, second, "zkp!"), REFUSAL_TOKEN);
 	peer_sees_the_end(f, second);
 	assert_int_equal(f->frame_count, 1);
 }
@@ -454,6 +461,45 @@ static void answers_about_the_line_do_not_keep_a_newcomer_out(void **state)
 	close(second);
 }
 
+static void only_a_refusal_with_the_right_ids_is_reported(void **state)
+{
+	struct fixture *f = *state;
+	int member = begin(f, 1);
+
+	send_probe(member, "zkp!", SID, MYID + 1, REFUSAL_TOKEN);
+	send_probe(member, "zkp!", SID + 1, MYID, REFUSAL_TOKEN);
+	send_probe(member, "zkp?", SID, MYID, REFUSAL_TOKEN);
+	expect_probe(f, member, "zkp!");
+	assert_int_equal(f->refused_by, 0);
+	send_probe(member, "zkp!", SID, MYID, REFUSAL_TOKEN);
+	turn_until(f, f->refused_by == SID);
+	close(member);
+}
+
+/* Each call ends by itself, even one that waits for a refusal. */
+static void a_caller_that_is_ignored_reads_the_refusal(void **state)
+{
+	struct fixture *f = *state;
+	int call_count = 0;
+
+	peer_listens(f, SID);
+	start(f);
+	sends(f, SID, "vote");
+	while (f->refused_by == 0) {
+		int call = peer_accepts(f, f->listeners[at(SID)]);
+
+		assert_in_range(++call_count, 1, 6);
+		peer_sees_initiation(f, call);
+		peer_sends_frame(call, "no vote counts on a call");
+		send_probe(call, "zkp!", SID, MYID, REFUSAL_TOKEN);
+		peer_sees_the_end(f, call);
+	}
+	assert_true(call_count > 2);
+	assert_int_equal(f->frame_count, 0);
+	assert_int_equal(f->unreachable_count, 0);
+	close(peer_accepts(f, f->listeners[at(SID)]));
+}
+
 static void a_member_can_be_removed_during_a_probe(void **state)
 {
 	struct fixture *f = *state;
@@ -513,6 +559,8 @@ int main(void)
 		TEST(only_a_probe_with_the_right_ids_is_answered),
 		TEST(a_member_is_told_whether_its_line_was_reached),
 		TEST(answers_about_the_line_do_not_keep_a_newcomer_out),
+		TEST(only_a_refusal_with_the_right_ids_is_reported),
+		TEST(a_caller_that_is_ignored_reads_the_refusal),
 		TEST(a_member_can_be_removed_during_a_probe),
 		TEST(the_server_can_stop_during_a_probe),
 		TEST(warnings_are_limited_and_expire),

@@ -158,6 +158,8 @@ static void status_has_words_for_each_server_without_a_vote(void **state)
 			expect(&s, words.state, ENSEMBLE_FOREIGN);
 		else if (s.standing == ZAB_EMPTY)
 			expect(&s, words.state, ENSEMBLE_EMPTY);
+		else if (s.standing == ZAB_DAMAGED)
+			expect(&s, words.state, ENSEMBLE_DAMAGED);
 		else
 			expect(&s, words.state,
 			       s.is_member ? ENSEMBLE_LOOKING : ENSEMBLE_UNCONFIRMED);

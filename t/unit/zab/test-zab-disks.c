@@ -113,8 +113,9 @@ static void an_old_disk_does_not_follow_what_it_never_had(void **state)
 	assert_false(node(3)->is_serving);
 	assert_int_equal(node(3)->disk.valid.row_count, 1);
 	assert_applied(1, "new new new");
-	assert_true(times_said(3, "0x100000001"));
-	assert_true(times_said(1, "0x100000001"));
+	assert_true(times_said(3, "server 1 has another history"));
+	assert_true(times_said(1, "server 3 has another history"));
+	assert_int_equal(times_said(3, "--recover"), 0);
 }
 
 static void a_voter_that_only_accepted_more_is_let_in(void **state)

@@ -296,13 +296,14 @@ static void a_survivor_and_empty_servers_each_name_the_way_out(void **state)
 	sim_host_wipe(node(3));
 	start(1);
 	run_for(QUIET_MS);
-	assert_int_equal(times_said(1, "zkfsd --recover on a survivor"), 1);
+	assert_int_equal(times_said(1, "read \"Recover from a lost quorum\""), 1);
+	assert_int_equal(times_said(1, "--recover"), 0);
 	start_all();
 	run_for(QUIET_MS);
 	assert_int_equal(cluster_leader(&cluster, 1), 0);
 	for (int64_t sid = 1; sid <= 3; sid++)
-		assert_true(times_said(
-			sid, "(here server 2, zxid 0x100000001) and run zkfsd --recover"));
+		assert_true(times_said(sid,
+				       "(here server 2, zxid 0x100000001), run \"zkfsd --recover"));
 }
 
 int main(void)

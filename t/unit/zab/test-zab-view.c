@@ -193,6 +193,36 @@ static void a_member_that_is_cut_off_is_missed_and_does_not_serve(void **state)
 	look_from(cut);
 	assert_int_equal(view.grade, ENSEMBLE_NOT_SERVING);
 	assert_true(advises("no quorum"));
+	/* A clone that nobody answers sees the same. */
+	assert_false(advises("--recover"));
+	assert_false(advises("newest data"));
+	assert_int_equal(times_said(cut, "--recover"), 0);
+}
+
+static void a_refusal_is_remembered_until_the_server_is_answered(void **state)
+{
+	begin(3);
+	zab_note_refused(core(1)->zab, 2); /* A server that serves ignores it. */
+	crash(2);
+	crash(3);
+	run_for(DROPPED_MS);
+	look_from(1);
+	assert_false(advises("refused as a clone"));
+	zab_note_refused(core(1)->zab, 2);
+	zab_note_refused(core(1)->zab, 3);
+	run_for(100000);
+	look_from(1);
+	assert_non_null(strstr(view.summary, "refused as a clone"));
+	assert_true(advises("Refused by: servers 2, 3."));
+	assert_int_equal(view.advice_count, 1);
+	assert_int_equal(view.newest, ENSEMBLE_NOT_KNOWN);
+	assert_true(times_said(1, "refused as a clone"));
+	start(2);
+	cluster_await(&cluster, 2);
+	crash(2);
+	run_for(DROPPED_MS);
+	look_from(1);
+	assert_false(advises("refused as a clone"));
 }
 
 static void without_a_quorum_it_names_the_newest_data_and_the_frozen(void **state)
@@ -392,6 +422,7 @@ int main(void)
 		WITH(set_up, the_view_of_a_frozen_leader_ages_into_unknown),
 		WITH(set_up, a_leader_whose_followers_are_silent_does_not_serve),
 		WITH(set_up, a_member_that_is_cut_off_is_missed_and_does_not_serve),
+		WITH(set_up, a_refusal_is_remembered_until_the_server_is_answered),
 		WITH(set_up_five, without_a_quorum_it_names_the_newest_data_and_the_frozen),
 		WITH(set_up, a_member_with_another_history_is_foreign),
 		WITH(set_up, under_a_leader_without_views_the_others_are_unknown),
