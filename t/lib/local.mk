@@ -1,6 +1,7 @@
 # The harness of the scripts (test-lib.sh), and the functions and programs that they share.
 EXTRA_DIST += \
 	%D%/admin.py \
+	%D%/advice.sh \
 	%D%/apache-data.py \
 	%D%/apache-keys.py \
 	%D%/apache-keys.txt \

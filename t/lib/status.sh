@@ -47,6 +47,12 @@ soon_says () {
 	wait_for 30 "status_at $1 && says \"\$soon_text\""
 }
 
+# second_line_says N PATTERN: waits until the second line of the status at that member matches.
+second_line_says () {
+	second_pattern=$2
+	wait_for 30 "status_at $1 && sed -n 2p out | grep -e \"\$second_pattern\""
+}
+
 # page_at N PATH: writes that member's answer over HTTP to the file page.
 page_at () {
 	"$PYTHON" "$srcdir/t/lib/monitoring.py" get "$(cat "$1/http_port")" "$2" >page
