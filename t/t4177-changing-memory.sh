@@ -105,6 +105,14 @@ do
 	'
 done
 
+test_expect_success 'the allowance outlasts a restart after a larger limit' '
+	rm -r one && write_zoo_cfg one && start_limited one && add_mib one 70 && stop_zkfsd one &&
+	set_limit one memory.high 96 && start_limited one && add_mib one 1 &&
+	set_limit one memory.high 1024 &&
+	wait_for 20 "grep \" $((1024 << 20)) \" one/data/zkfs-1/memory-baseline" && stop_zkfsd one &&
+	set_limit one memory.high 96 && start_limited one && add_mib one 1 && stop_zkfsd one
+'
+
 test_expect_success 'a leader hands over when it becomes the only member that is short' '
 	make_ensemble 3 "$super_digest" &&
 	for n in 1 2 3; do set_limit $n memory.max 96 && launch_limited $n; done &&

@@ -54,9 +54,11 @@ static void parse_baseline(struct driver_budget *state, const char *text, int64_
 	int64_t hard_size = state->budget.size + state->withheld_size;
 	int64_t inherited_size = number_min(strtoll(text, &rest, 10), hard_size);
 	int64_t budget_size = strtoll(rest, &rest, 10);
-	int64_t withheld_size = strtoll(rest, NULL, 10);
+	char *end;
+	int64_t withheld_size = strtoll(rest, &end, 10);
 
-	if (inherited_size <= number_min(budget_size, hard_size) / 2)
+	/* Release 1.2.0 also recorded a tree that was too small for an allowance. */
+	if (end == rest && inherited_size <= number_min(budget_size, hard_size) / 2)
 		inherited_size = 0;
 	if (budget_size > 0 && !is_about_at_most(state->withheld_size, withheld_size) &&
 	    is_about_at_most(budget_size, hard_size)) {
@@ -174,6 +176,7 @@ static void follow_limits(struct driver *driver, int64_t tree_size)
 		warn_of_limits(state, error);
 	if (error)
 		return;
+	state->logged_error = 0;
 	set_limits(driver, limits);
 	if (!is_about_at_most(state->budget.size, state->logged_size) ||
 	    !is_about_at_most(state->logged_size, state->budget.size))
