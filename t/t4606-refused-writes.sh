@@ -36,6 +36,7 @@ test_expect_success 'a full server says so, and keeps its grade and exit status'
 	second_line_says one "^Writes that add data are refused: .*memory limit.*delete znodes" &&
 	test_equal 0 $status && head -n 1 out | grep -x "Status: healthy for [0-9.]*s, with [0-9] warnings" &&
 	test_equal 1 "$(grep -c "are refused" out)" &&
+	head -n 1 out | grep "with $(grep -c "^!" out) warnings" &&
 	test_fails_with "out of memory" cli_at one create /leak/empty &&
 	test_grep "are refused: the tree has reached the memory limit" one/log
 EOT
@@ -64,6 +65,20 @@ test_expect_success 'the statement ends with the refusal' '
 	cli_at one delete /leak/n0000000000 && wait_for 10 "refuses_nothing one" &&
 	cli_at one create /leak/empty && stop_zkfsd one
 '
+
+test_expect_success 'it does not advise a deletion if watches take the memory' - <<\EOT
+	start_zkfsd watched memoryLimitMb=32 && cli_at watched create /leak && add watched 1000000 11 &&
+	greedy "$(cat watched/port)" <<-\END &&
+	client = Session()
+	while metric("tree_memory_limit_bytes") > metric("tree_memory_bytes"):
+	    first = metric("watch_count")
+	    client.do(watch_missing([b"/missing/%d" % at for at in range(first, first + 500)]))
+	wait_until(lambda: b"Stop the clients with the most watches" in word("ensv"))
+	assert b"deleteall PATH" not in word("ensv")
+	client.do((CLOSE, b""))
+	END
+	wait_for 10 "refuses_nothing watched" && cli_at watched create /fits && stop_zkfsd watched
+EOT
 
 quorum_is_short='Writes that add data are refused: the tree has reached the memory limit of servers 1 and 2\.'
 

@@ -21,6 +21,20 @@ static bool needs_restart(const struct ensemble_member *member, const void *refu
 	       ensemble_has_warning(&member->checkup, ENSEMBLE_KIND_FRAGMENTATION);
 }
 
+static bool has_many_watches(const struct ensemble_member *member, const void *refusal)
+{
+	return is_short(member, refusal) && ensemble_has_warning(&member->checkup, "watches");
+}
+
+static bool is_due_to_watches(const struct growth_refusal *refusal,
+			      const struct ensemble_view *view)
+{
+	for (size_t i = 0; i < view->member_count; i++)
+		if (has_many_watches(&view->members[i], refusal))
+			return true;
+	return false;
+}
+
 /* A restart of other servers does not raise the leader's own limit. */
 static bool is_due_to_fragmentation(const struct growth_refusal *refusal,
 				    const struct ensemble_view *view)
@@ -80,6 +94,16 @@ static void explain_fragmentation(struct buf *text, const struct growth_refusal 
 		   view->member_count > 1 ? " and then the other members, one at a time" : "");
 }
 
+/* Watches lower the tree's limit, and ending them loses no data. */
+static void explain_watches(struct buf *text, const struct growth_refusal *refusal,
+			    const struct ensemble_view *view)
+{
+	buf_append_text(text, "the tree and the watches fill the memory of ");
+	(void)write_servers(text, view, has_many_watches, refusal);
+	buf_append_text(text, ". Stop the clients with the most watches, which the page /sessions "
+			      "shows, or add memory.");
+}
+
 static void explain_limit(struct buf *text, const struct growth_refusal *refusal,
 			  const struct ensemble_view *view)
 {
@@ -104,6 +128,8 @@ struct ensemble_warning refusal_explain(const struct growth_refusal *refusal,
 	write_scope(&text, refusal);
 	if (is_due_to_fragmentation(refusal, view))
 		explain_fragmentation(&text, refusal, view);
+	else if (is_due_to_watches(refusal, view))
+		explain_watches(&text, refusal, view);
 	else
 		explain_limit(&text, refusal, view);
 	ensemble_set_text(warning.text, sizeof(warning.text), buf_bytes(&text));

@@ -255,6 +255,8 @@ static void explain_refusal(const struct zab *zab, struct ensemble_view *view)
 		  "serving.",
 		  (long long)view->self);
 	(void)advise_on_reason(zab, view); /* The summary is enough. */
+	ensemble_advise(view, "If the other server with this ID has ended, check that the "
+			      "remaining voters are running, and restart this one.");
 }
 
 /* Where the others have a leader, advice on a lost quorum would be dangerous. */
@@ -274,8 +276,7 @@ static void explain_election(const struct zab *zab, struct ensemble_view *view)
 	}
 	if (!advise_on_reason(zab, view))
 		advise_on_progress(zab, view);
-	/* A serving ensemble has newer data, and so may the files that a member has given up. */
-	if (newest && !zab_may_be_cut_off(zab) && count_in(view, ENSEMBLE_DAMAGED) == 0)
+	if (newest && zab_can_rank_data(zab))
 		ensemble_advise(view,
 				"Of the voters that answer, server %lld has the newest data: zxid "
 				"0x%llx.",

@@ -122,11 +122,44 @@ static bool knows_all_voters(const struct zab *zab, const struct census *census)
 	return census->silent.count == 0 && !zab_may_be_cut_off(zab);
 }
 
-/* The files that a member has given up may hold the last writes. */
+static bool could_vote_for_me(const void *data, int64_t sid)
+{
+	const struct election *election = data;
+	const struct election_peer *peer = election_find_peer(election, sid);
+
+	return sid == election->myid || (peer && peer->reach != ELECTION_UNREACHABLE &&
+					 peer->is_looking && rights_has_vote(peer->disk.standing));
+}
+
+/* Return the former voters that a server with changed lines waits for, or NULL. */
+static const struct voter_set *find_unmet_voters(const struct zab *zab)
+{
+	if (voter_sets_match(&zab->storing.voter_sets, &zab->committed_members))
+		return NULL;
+	return voter_sets_find_unmet(&zab->storing.voter_sets, could_vote_for_me, &zab->election);
+}
+
+/* A former voter, a copy, another history, or files that were given up may have later writes. */
+static bool has_only_known_data(const struct zab *zab, const struct census *census)
+{
+	return !find_unmet_voters(zab) && !zab_traits(zab).is_given_up &&
+	       census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 &&
+	       census->by_group[RIGHTS_GROUP_UNCONFIRMED].count == 0 &&
+	       census->by_group[RIGHTS_GROUP_FOREIGN].count == 0;
+}
+
+bool zab_can_rank_data(const struct zab *zab)
+{
+	struct census census;
+
+	take_census(zab, &census);
+	return !zab_may_be_cut_off(zab) && has_only_known_data(zab, &census);
+}
+
 static bool may_offer_recovery(const struct zab *zab, const struct census *census)
 {
 	return knows_all_voters(zab, census) && census->newest != ZAB_NOBODY &&
-	       census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 && !zab_traits(zab).is_given_up;
+	       has_only_known_data(zab, census);
 }
 
 /* This continues a sentence that begins with the condition. */
@@ -143,15 +176,6 @@ static void advise_on_recovery(const struct zab *zab, const struct census *censu
 }
 
 /* ---- the reasons; each writes nothing if it does not apply ---- */
-
-static bool could_vote_for_me(const void *data, int64_t sid)
-{
-	const struct election *election = data;
-	const struct election_peer *peer = election_find_peer(election, sid);
-
-	return sid == election->myid || (peer && peer->reach != ELECTION_UNREACHABLE &&
-					 peer->is_looking && rights_has_vote(peer->disk.standing));
-}
 
 static void explain_refusal(const struct zab *zab, struct buf *text)
 {
@@ -215,19 +239,18 @@ static void explain_unheard_leader(const struct zab *zab, struct buf *text)
 static void explain_changed_lines(const struct zab *zab, const struct census *census,
 				  struct buf *text)
 {
-	const struct voter_set *unmet =
-		voter_sets_find_unmet(&zab->storing.voter_sets, could_vote_for_me, &zab->election);
+	const struct voter_set *unmet = find_unmet_voters(zab);
 
-	if (!unmet || voter_sets_match(&zab->storing.voter_sets, &zab->committed_members))
+	if (!unmet)
 		return;
 	buf_append_text(text, "the server lines differ from those under which this server last "
 			      "served. To rule out two leaders, it waits for a majority of these "
 			      "voters too: ");
 	voter_set_write_text(text, unmet);
-	buf_append_text(text,
-			". Restart them with the same lines; if too few of them are still voters, "
-			"go back and shrink in steps. If they are lost for good, ");
-	advise_on_recovery(zab, census, text);
+	buf_append_text(
+		text, ". They may be serving. Restart them with the same lines; if too few of them "
+		      "are still voters, "
+		      "go back and shrink in steps. If they are lost for good, " READ_ON_RECOVERY);
 }
 
 /* New servers wait for all voters, and each for those of its own configuration. */

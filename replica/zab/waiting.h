@@ -13,6 +13,8 @@ struct waiting {
 
 /* Whether the voters that are not known to look for a leader could have one among them. */
 bool zab_may_be_cut_off(const struct zab *zab);
+/* Whether nothing suggests newer data than that of the voters that answer and can vote. */
+bool zab_can_rank_data(const struct zab *zab);
 /* Logs zab_why_no_leader from time to time. */
 void zab_explain_waiting(struct zab *zab);
 

@@ -19,7 +19,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No server that Prometheus can reach has a leader with a working quorum."
-          description: "zkcli status shows the reason and the server with the newest data."
+          description: "zkcli status shows the reason, and what to do."
 
       - alert: ZkfsServerHasNoLeader
         expr: zkfs_has_leader == 0

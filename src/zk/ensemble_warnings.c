@@ -197,11 +197,14 @@ void ensemble_visit_warnings(const struct ensemble_view *view,
 
 		ensemble_get_warnings(view, member, &warnings);
 		for (size_t j = 0; j < warnings.count; j++) {
-			if (is_refusal(&warnings.items[j]))
-				continue;
+			/* The summary has the details of a refusal. */
+			const char *said = is_refusal(&warnings.items[j])
+						   ? "It refuses some writes for lack of memory."
+						   : warnings.items[j].text;
+
 			(void)snprintf(text, sizeof(text), "Server %lld%s: %s",
 				       (long long)member->sid, is_outdated ? " last reported" : "",
-				       warnings.items[j].text); /* it fits */
+				       said); /* it fits */
 			visit(data, text);
 		}
 	}
