@@ -31,8 +31,9 @@ test_expect_success 'without --recover nobody leads, and every server names the 
 	launch_in_order 2 3 &&
 	for member in $members
 	do
-		wait_for 30 "says $member \"(here server 1, zxid 0x1.*zkfsd --recover\"" || return 1
+		wait_for 30 "says $member \"(here server 1, zxid 0x1\"" || return 1
 	done &&
+	says 1 "zkfsd --recover" &&
 	test -z "$(leader)"
 '
 

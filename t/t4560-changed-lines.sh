@@ -100,7 +100,7 @@ test_expect_success '--recover continues without a majority of the former voters
 	give_up 2 3 &&
 	: >1/log &&
 	roll "1 4 5" 1 4 5 &&
-	wait_for 30 "says 1 \"voters too: 1, 2, 3.*zkfsd --recover\"" &&
+	wait_for 30 "says 1 \"voters too: 1, 2, 3.*Recover from a lost quorum\"" &&
 	stop_member 1 &&
 	zkfsd --recover 1/zoo.cfg &&
 	roll "1 4 5" 1 &&

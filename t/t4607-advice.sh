@@ -99,7 +99,8 @@ test_expect_success 'empty: a stale survivor is not told to recover while a vote
 test_expect_success 'empty: recover from the only disk that is left' '
 	hand_over 2 && kill_member 1 && kill_member 3 && cp -a 3/data/zkfs-1 old-disk &&
 	rm -r [13]/data/zkfs-1 && launch_member zkfsd 1 && launch_member zkfsd 3 &&
-	shows 1 3 empty && soon_says 1 --recover &&
+	shows 1 3 empty && soon_says 1 "for its status" && ! says --recover &&
+	named "ask the survivor with the newest data (here " ", zxid" && soon_says $named --recover &&
 	named "stop the survivor with the newest data (here " ", zxid" &&
 	stop_member $named && run_advised "zkfsd --recover" $named && launch_member zkfsd $named &&
 	is_well

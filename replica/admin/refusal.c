@@ -26,25 +26,16 @@ static bool has_many_watches(const struct ensemble_member *member, const void *r
 	return is_short(member, refusal) && ensemble_has_warning(&member->checkup, "watches");
 }
 
-static bool is_due_to_watches(const struct growth_refusal *refusal,
-			      const struct ensemble_view *view)
-{
-	for (size_t i = 0; i < view->member_count; i++)
-		if (has_many_watches(&view->members[i], refusal))
-			return true;
-	return false;
-}
-
-/* A restart of other servers does not raise the leader's own limit. */
-static bool is_due_to_fragmentation(const struct growth_refusal *refusal,
-				    const struct ensemble_view *view)
+/* A remedy at other servers does not raise the leader's own limit. */
+static bool is_due_to(ensemble_filter_fn *has_cause, const struct growth_refusal *refusal,
+		      const struct ensemble_view *view)
 {
 	const struct ensemble_member *leader = ensemble_find(view, view->self);
 
 	if (leader && is_short(leader, refusal))
-		return needs_restart(leader, refusal);
+		return has_cause(leader, refusal);
 	for (size_t i = 0; i < view->member_count; i++)
-		if (needs_restart(&view->members[i], refusal))
+		if (has_cause(&view->members[i], refusal))
 			return true;
 	return false;
 }
@@ -94,7 +85,7 @@ static void explain_fragmentation(struct buf *text, const struct growth_refusal 
 		   view->member_count > 1 ? " and then the other members, one at a time" : "");
 }
 
-/* Watches lower the tree's limit, and ending them loses no data. */
+/* Watches lower only the limit for bulk growth, and ending them loses no data. */
 static void explain_watches(struct buf *text, const struct growth_refusal *refusal,
 			    const struct ensemble_view *view)
 {
@@ -126,9 +117,10 @@ struct ensemble_warning refusal_explain(const struct growth_refusal *refusal,
 
 	buf_init(&text, ENSEMBLE_TEXT_SIZE);
 	write_scope(&text, refusal);
-	if (is_due_to_fragmentation(refusal, view))
+	if (is_due_to(needs_restart, refusal, view))
 		explain_fragmentation(&text, refusal, view);
-	else if (is_due_to_watches(refusal, view))
+	else if (refusal->scope <= GROWTH_REFUSES_BULK &&
+		 is_due_to(has_many_watches, refusal, view))
 		explain_watches(&text, refusal, view);
 	else
 		explain_limit(&text, refusal, view);

@@ -169,6 +169,15 @@ static void advise_on_recovery(const struct zab *zab, const struct census *censu
 		buf_append_text(text, READ_ON_RECOVERY);
 		return;
 	}
+	/* Only the survivor knows whether it had other voters before. */
+	if (census->newest != zab->config.myid) {
+		buf_printf(text,
+			   "ask the survivor with the newest data (here server %lld, zxid 0x%llx) "
+			   "for its status, and " READ_ON_RECOVERY,
+			   (long long)census->newest,
+			   (unsigned long long)census->newest_disk->logged);
+		return;
+	}
 	buf_printf(text,
 		   "stop the survivor with the newest data (here server %lld, zxid 0x%llx), run "
 		   "\"zkfsd --recover zoo.cfg\" on it, and start it. First " READ_ON_RECOVERY,

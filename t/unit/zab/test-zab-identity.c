@@ -301,9 +301,10 @@ static void a_survivor_and_empty_servers_each_name_the_way_out(void **state)
 	start_all();
 	run_for(QUIET_MS);
 	assert_int_equal(cluster_leader(&cluster, 1), 0);
-	for (int64_t sid = 1; sid <= 3; sid++)
-		assert_true(times_said(sid,
-				       "(here server 2, zxid 0x100000001), run \"zkfsd --recover"));
+	for (int64_t sid = 1; sid <= 3; sid++) {
+		assert_true(times_said(sid, "(here server 2, zxid 0x100000001)"));
+		assert_int_equal(times_said(sid, "run \"zkfsd --recover") > 0, sid == 2);
+	}
 }
 
 int main(void)

@@ -214,7 +214,7 @@ static void a_refusal_is_remembered_until_the_server_is_answered(void **state)
 	look_from(1);
 	assert_non_null(strstr(view.summary, "refused as a clone"));
 	assert_true(advises("Refused by: servers 2, 3."));
-	assert_int_equal(view.advice_count, 1);
+	assert_int_equal(view.advice_count, 2);
 	assert_int_equal(view.newest, ENSEMBLE_NOT_KNOWN);
 	assert_true(times_said(1, "refused as a clone"));
 	start(2);
