@@ -34,6 +34,14 @@ static char *heap_end(void)
 	return sbrk(0); /* no system call */
 }
 
+/* A pass ends at a hole below this address, so it must be read before the heap can grow. */
+static char *initial_heap_end;
+
+__attribute__((constructor)) static void note_initial_heap(void)
+{
+	initial_heap_end = heap_end();
+}
+
 /* It covers the whole pages in the range. A system that refuses the advice loses nothing. */
 static void advise(char *begin, char *end, int advice)
 {
@@ -146,7 +154,7 @@ void heap_trim_request(struct heap_trim *trim, msec_t now_ms)
 
 void heap_trim_init(struct heap_trim *trim, size_t huge_size)
 {
-	*trim = (struct heap_trim){.heap_begin = heap_end(),
+	*trim = (struct heap_trim){.heap_begin = initial_heap_end,
 				   .huge_size = huge_size,
 				   .shrink_size_min = SHRINK_SIZE_MIN,
 				   .due_ms = INT64_MAX};

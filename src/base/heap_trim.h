@@ -29,7 +29,7 @@ struct heap_trim {
 	bool is_running;
 };
 
-/* Call it before the heap has grown much. Its first huge_size bytes should have huge pages. */
+/* The first huge_size bytes of the heap should have huge pages. */
 void heap_trim_init(struct heap_trim *trim, size_t huge_size);
 void heap_trim_release(struct heap_trim *trim);
 

@@ -13,7 +13,7 @@
 
 /* The rest is for the tree, the log's queue, the history, and answers that are being made. */
 enum { CLIENTS_SHARE = 4 };
-enum { FILE_SIZE_MAX = 64 << 10 };
+enum { FILE_SIZE_MAX = 16 << 10 };
 
 static uint64_t lower(uint64_t a, uint64_t b)
 {
