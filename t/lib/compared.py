@@ -493,7 +493,9 @@ TABLE = {
             dialogue("{worker} </dev/null &", ("kill %1\n", "Terminated|Exit 143", has_ended)),
             "works"),
         Row("kill %1 for a suspended job",
-            dialogue("{worker}", SUSPEND, ("kill %1\n", "Terminated", has_ended)),
+            # Bash may notice the end of a job that it has continued only at a later prompt.
+            dialogue("{worker}", SUSPEND, ("kill %1\n", "", has_ended),
+                     ("wait %1; jobs; echo jobs left: $(jobs | wc -l)\n", "jobs left: 0")),
             "works", tini=GROUP),
         Row("a read in the background",
             dialogue("{reader} &", ("", "Stopped", SUSPENDED), RESUME, TYPE),

@@ -57,6 +57,8 @@ let_lead () {
 		test "$let_leader" != "$1" || break
 		let_try=$((let_try + 1))
 		test "$let_try" -lt 6 || { echo "member $1 lost five elections" >&2; return 1; }
+		# After a snapshot a member has a higher zxid than its peers, until the next write.
+		test "$let_try" -lt 3 || (zk_at "$1" sync /) || :
 		stop_member "$let_leader" &&
 		wait_for 30 "test -n \"\$(leader)\"" &&
 		start_member "$(cat "$let_leader/kind")" "$let_leader" || return 1
