@@ -1,5 +1,5 @@
 AC_PREREQ([2.69])
-AC_INIT([zkfs], [1.2.0], [], [zkfs])
+AC_INIT([zkfs], [1.3.0], [], [zkfs])
 AC_CONFIG_SRCDIR([src/base/buf.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])

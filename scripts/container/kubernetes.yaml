@@ -86,7 +86,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: zkfs}
       containers:
         - name: zkfsd
-          image: registry.example.org/zkfs:1.2.0
+          image: registry.example.org/zkfs:1.3.0
           env:
             - {name: ZOO_REPLICAS, value: "3"}
             - {name: ZOO_DATA_LOG_DIR, value: /data}

@@ -17,7 +17,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: maintenance
-      image: registry.example.org/zkfs:1.2.0
+      image: registry.example.org/zkfs:1.3.0
       args: [sleep, infinity]
       env:
         - {name: ZOO_REPLICAS, value: "3"}

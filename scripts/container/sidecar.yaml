@@ -10,7 +10,7 @@ spec:
   shareProcessNamespace: true
   initContainers:
     - name: zkfs
-      image: registry.example.org/zkfs:1.2.0
+      image: registry.example.org/zkfs:1.3.0
       restartPolicy: Always
       env:
         - {name: SERVERS, value: "zkfs.default:2181"}

@@ -2,7 +2,7 @@
 #
 #	dnf builddep scripts/rpm/zkfs.spec && rpmbuild -tb zkfs-VERSION.tar.xz
 Name:           zkfs
-Version:        1.2.0
+Version:        1.3.0
 Release:        1%{?dist}
 Summary:        ZooKeeper-compatible coordination service, as a mounted directory tree
 License:        MIT
@@ -94,6 +94,9 @@ fi
 %dir %attr(0750, zkfs, zkfs) %{_sharedstatedir}/zkfs
 
 %changelog
+* Tue Jan 05 2027 the zkfs authors <nobody@zkfs.invalid> - 1.3.0-1
+- New release; see NEWS.
+
 * Sat Jan 02 2027 the zkfs authors <nobody@zkfs.invalid> - 1.2.0-1
 - New release; see NEWS.
 
