@@ -1,19 +1,14 @@
 #include "replica/zab/secure_lines.h"
 
-#include <string.h>
-
 #include "replica/zab/contacts.h"
 #include "replica/zab/zab_impl.h"
 #include "src/base/text.h"
 
-/* A build has the number of the release before it, so this server's own build may match too. */
-static bool is_old(const struct zab *zab, const char *version)
+static bool is_old(const char *version)
 {
 	static const char *const old[] = {"older zkfs", "zkfs 0.", "zkfs 1.0.", "zkfs 1.1.",
 					  "zkfs 1.2."};
 
-	if (zab->config.version && strcmp(version, zab->config.version) == 0)
-		return false;
 	for (size_t i = 0; i < sizeof(old) / sizeof(old[0]); i++)
 		if (text_begins_with(version, old[i]))
 			return true;
@@ -39,7 +34,7 @@ const char *secure_lines_find_old_server(const struct zab *zab, const struct mem
 	for (size_t i = 0; i < zab->contacts.count; i++) {
 		const struct contact *contact = &zab->contacts.items[i];
 
-		if (is_old(zab, contact->version) && is_affected(zab, members, contact)) {
+		if (is_old(contact->version) && is_affected(zab, members, contact)) {
 			*ret_sid = contact->sid;
 			return contact->version;
 		}

@@ -206,10 +206,9 @@ static int64_t objector(const char *lines)
 static void an_old_server_prevents_the_first_tls_port(void **state)
 {
 	begin(THREE OWN);
-	rig.config.version = "zkfs 1.2.0-this";
 	lead(2);
-	admit_release(3, "zkfs 1.2.0-this");
-	admit_release(4, "zkfs 1.3.0-later");
+	admit_release(3, "zkfs 1.3.0-release");
+	admit_release(4, "zkfs 2.0.0-later");
 	admit_release(5, "zkfs 1.20.0-later");
 	assert_int_equal(objector(FULL), 0);
 	admit_release(6, "zkfs 1.2.0-release");
