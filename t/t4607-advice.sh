@@ -144,7 +144,8 @@ test_expect_success SQLITE3 'damaged: start the other voters' '
 
 test_expect_success SQLITE3 'damaged: without a sound quorum, restore the best copy' - <<\EOT
 	stop_with_value second && give_up 1 2 && launch_member zkfsd 3 &&
-	shows 3 1 damaged && soon_says 3 --salvage &&
+	shows 3 1 damaged && soon_says 1 "which has the newest undamaged data" && ! says --restore &&
+	named "Ask " , && soon_says $named --salvage &&
 	! says --recover && ! says "data but no vote" && ! says "newest data" &&
 	named "Damaged: " "\. Run" &&
 	for at in $named; do run_advised "zkfsd --salvage" $at "s/DIR/copy$at/" || return 1; done &&

@@ -294,6 +294,14 @@ static void explain_damage(const struct zab *zab, const struct census *census, s
 		buf_append_text(text, " Start all voters. If that is not enough, " READ_ON_DAMAGE);
 		return;
 	}
+	/* Only a server with data knows of former voters, which may be serving. */
+	if (census->newest != ZAB_NOBODY && census->newest != zab->config.myid) {
+		buf_printf(text,
+			   " Ask server %lld, which has the newest undamaged data, for its status, "
+			   "and " READ_ON_DAMAGE,
+			   (long long)census->newest);
+		return;
+	}
 	buf_append_text(text,
 			" Run \"zkfsd --salvage DIR zoo.cfg\" on the damaged ones, and "
 			"\"zkfsd --backup DIR zoo.cfg\" on the others. Then stop all, run "
