@@ -302,6 +302,9 @@ static void explain_damage(const struct zab *zab, const struct census *census, s
 			   (long long)census->newest);
 		return;
 	}
+	if (census->newest == ZAB_NOBODY)
+		buf_append_text(text,
+				" If the server lines were changed, first ask the former voters.");
 	buf_append_text(text,
 			" Run \"zkfsd --salvage DIR zoo.cfg\" on the damaged ones, and "
 			"\"zkfsd --backup DIR zoo.cfg\" on the others. Then stop all, run "
