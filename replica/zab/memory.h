@@ -8,8 +8,8 @@
  * This module is the core's part in the memory budget (server/budget.h).
  *
  * A leader refuses growth at its own limit, even if the others have more memory. So it hands over
- * (handover.h) when the tree takes seven eighths of that limit, and the target and a quorum can hold
- * a quarter more than that limit, and a little more than the tree.
+ * (handover.h) when the tree takes seven eighths of that limit, and the target and a quorum can
+ * hold a quarter more than that limit, and a little more than the tree.
  *
  * A limit can depend on the role, because a leader needs more memory for its queues. To keep the
  * leadership from going back and forth, a member that was short of memory when it handed over is
