@@ -149,9 +149,12 @@ static uint64_t resource_limit(int resource)
 static uint64_t address_space_size(void)
 {
 	const uint64_t gib = UINT64_C(1) << 30;
-	uint64_t count = getauxval(AT_EXECFN) / gib + 1;
+	uint64_t count;
 
-	return UINTPTR_MAX > UINT32_MAX ? UINT64_MAX : (count > 2 ? count : 2) * gib;
+	if (UINTPTR_MAX > UINT32_MAX)
+		return UINT64_MAX;
+	count = getauxval(AT_EXECFN) / gib + 1;
+	return (count > 2 ? count : 2) * gib;
 }
 
 int memory_limit_read(const char *root, struct memory_limits *ret_limits)

@@ -115,7 +115,7 @@ static void a_small_member_passes_the_leadership_on_and_not_back(void **state)
 		int64_t leader = cluster_await(&cluster, 3);
 
 		zab_hand_over(core(leader)->zab, 3);
-		run_for(3 * SETTLE_MS);
+		run_for((msec_t)3 * SETTLE_MS);
 		assert_int_equal(handover_count(), count);
 		assert_int_equal(cluster_await(&cluster, 3), leader == 1 ? 2 : 1);
 	}
@@ -170,7 +170,7 @@ static void failed_attempts_become_rare(void **state)
 	zab_set_tree_behind(core(2)->zab, true);
 	set_limits(9000, 9000, 800);
 	set_tree_size(800);
-	run_for(300 * 1000);
+	run_for(300000);
 	assert_int_equal(cluster_leader(&cluster, 3), 3);
 	assert_in_range(handover_count(), 5, 7);
 }
