@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/limits.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
