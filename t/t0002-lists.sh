@@ -72,4 +72,14 @@ test_expect_success 'scripts/test and CI stay within their budgets of seconds' '
 	test "$(seconds_of "quick|basic|ci")" -le 1250
 '
 
+test_expect_success 'every script may take three times as long as the catalog says' - <<\EOT
+	: >too-short &&
+	awk '/^t[0-9]/ { print $1, $3 }' valid | while read -r name seconds
+	do
+		limit=$(sed -n 's/^: "${TEST_TIMEOUT:=\([0-9]*\)}"$/\1/p' "$srcdir/t/$name.sh")
+		test "${limit:-300}" -ge $((3 * seconds)) || echo "$name" >>too-short
+	done &&
+	test_equal "" "$(cat too-short)"
+EOT
+
 test_done

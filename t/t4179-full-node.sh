@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='a node whose tree is at its limit survives its daily work in 256 MiB'
+: "${TEST_TIMEOUT:=900}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"

@@ -39,7 +39,7 @@ passes_of () {
 
 # passes_again NAME: waits until a check that begins after this call has passed.
 passes_again () {
-	wait_while_alive "$(cat "$1/pid")" 60 "test \$(passes_of $1) -ge $(($(passes_of "$1") + 2))"
+	wait_while_alive "$(cat "$1/pid")" 180 "test \$(passes_of $1) -ge $(($(passes_of "$1") + 2))"
 }
 
 # soon_logs NAME PATTERN
