@@ -5,11 +5,12 @@
 #include <linux/fuse.h>
 #include <poll.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+#include "src/base/assert.h"
 
 /* The kernel refuses a read whose buffer can't take the largest write of 1 MiB, with its header. */
 enum { REQUEST_SIZE_MAX = (1 << 20) + 4096 };
@@ -23,8 +24,16 @@ union control {
 
 struct child {
 	int socket;
-	atomic_int device; /* of the current batch; -1: none */
+	pthread_mutex_t lock; /* keeps the device open from a request to its reply */
+	int device;           /* of the current batch, non-blocking; -1: none */
 };
+
+static void set_device(struct child *child, int device)
+{
+	ASSERT(pthread_mutex_lock(&child->lock) == 0);
+	child->device = device;
+	ASSERT(pthread_mutex_unlock(&child->lock) == 0);
+}
 
 /* False if no request was waiting. */
 static bool fail_request(int device)
@@ -50,10 +59,13 @@ static void *outlive_mount(void *data)
 	while (poll(&hangup, 1, -1) <= 0)
 		continue;
 	for (;;) {
-		struct pollfd readable = {.fd = child->device, .events = POLLIN};
+		bool had_request;
 
-		if (!fail_request(readable.fd))
-			(void)poll(&readable, 1, 1); /* The next batch has another descriptor. */
+		ASSERT(pthread_mutex_lock(&child->lock) == 0);
+		had_request = fail_request(child->device);
+		ASSERT(pthread_mutex_unlock(&child->lock) == 0);
+		if (!had_request)
+			(void)poll(NULL, 0, 1); /* The next batch has another descriptor. */
 	}
 	return NULL;
 }
@@ -98,21 +110,20 @@ static int32_t write_batch(int device, const struct invalidator_batch *batch)
 static void serve(int socket)
 {
 	static struct invalidator_batch batch;
-	static struct child child;
+	static struct child child = {.lock = PTHREAD_MUTEX_INITIALIZER, .device = -1};
 	pthread_t thread;
 	int32_t count;
 	int device;
 
 	child.socket = socket;
-	child.device = -1;
 	/* Without the thread, only rule 2 is lost. */
 	(void)pthread_create(&thread, NULL, outlive_mount, &child);
 	do {
 		if (!receive_batch(socket, &batch, &device))
 			return;
-		child.device = device;
+		set_device(&child, device);
 		count = write_batch(device, &batch);
-		child.device = -1;
+		set_device(&child, -1);
 		close(device);
 	} while (send(socket, &count, sizeof(count), MSG_NOSIGNAL) == sizeof(count));
 }
