@@ -206,10 +206,13 @@ int task_start(const struct run_options *options, int reaper_fd)
 {
 	static struct task task = {
 		.target = {.fd = -1, .dir_fd = -1}, .next_round_ms = RUN_NEVER, .entry.fd = -1};
-	pthread_t thread; /* it ends with the process */
+	pthread_t thread;
 	int error = changes_init(&task.changes, reaper_fd);
 
 	task.options = options;
 	task.reaper_fd = reaper_fd;
-	return error ? error : thread_start(&thread, run, &task);
+	if (error)
+		return error;
+	error = thread_start(&thread, run, &task);
+	return error ? error : -pthread_detach(thread); /* It may be blocked until the exit. */
 }
