@@ -285,6 +285,7 @@ test_expect_success FUSE 'commands under locks and their writes survive repeated
 		spawn "on-$name" lock "$name/lock-$name" append "$name/file-$name" &&
 		wait_for 30 "test -s $name/file-$name" || return 1
 	done &&
+	reaper=$(reaper_of on-pinned) &&
 	spawn waiter lock m3/lock-m1 test -e enough &&
 	for round in 1 2 3 4 5
 	do
@@ -297,6 +298,7 @@ test_expect_success FUSE 'commands under locks and their writes survive repeated
 	done &&
 	: >enough &&
 	ends on-m1 0 && ends on-m2 0 && ends on-pinned 0 && ends waiter 0 &&
+	wait_for 20 "! alive $reaper" &&
 	no_outcome_is_unknown m1 m2 pinned &&
 	sessions >sessions.after &&
 	test_cmp sessions.before sessions.after
