@@ -123,7 +123,7 @@ test_expect_success 'three damaged members wait, also after a restart and more d
 	for n in 1 2 3; do spoil $n && touch $n/data/initialize && gives_up $n || return 1; done &&
 	soon_says 1 "Damaged: servers 1, 2, 3." && stop_ensemble && rm 1/data/zkfs-1/tree.* &&
 	gives_up 1 && launch_member zkfsd 2 && launch_member zkfsd 3 &&
-	soon_logs 1 "Damaged: servers 1, 2, 3.*former voters.*only if they are not serving.*--salvage" &&
+	soon_logs 1 "Damaged: servers 1, 2, 3.*former voters.*not serving. Back them up.*--salvage" &&
 	! leader && stop_ensemble
 '
 

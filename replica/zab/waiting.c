@@ -305,7 +305,8 @@ static void explain_damage(const struct zab *zab, const struct census *census, s
 	if (census->newest == ZAB_NOBODY)
 		buf_append_text(text,
 				" If the server lines were changed, ask the former voters with "
-				"zkcli status, and continue only if they are not serving.");
+				"zkcli status, and continue only if they are not serving. Back "
+				"them up too.");
 	buf_append_text(text,
 			" Run \"zkfsd --salvage DIR zoo.cfg\" on the damaged ones, and "
 			"\"zkfsd --backup DIR zoo.cfg\" on the others. Then stop all, run "
