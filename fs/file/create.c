@@ -78,7 +78,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 {
 	struct fs *fs = opening->fs;
 
-	opening->value = value_new(bytes_of("", 0), stat);
+	opening_set_value(opening, value_new(bytes_of("", 0), stat));
 	if (opening->is_data) {
 		znode_set(fs, path, opening->value, stat);
 	} else {

@@ -76,6 +76,12 @@ void opening_refuse(struct opening *opening, int error)
 	opening_free(opening);
 }
 
+void opening_set_value(struct opening *opening, struct value *value)
+{
+	value_drop(opening->value);
+	opening->value = value;
+}
+
 bool opening_is_writing(const struct opening *opening)
 {
 	return (opening->flags & O_ACCMODE) != O_RDONLY || (opening->flags & O_TRUNC);
@@ -207,8 +213,7 @@ static bool creates_after_all(struct opening *opening, int error)
 	node_detach(opening->fs, opening->node);
 	node_drop(opening->fs, opening->node);
 	opening->node = NULL;
-	value_drop(opening->value);
-	opening->value = NULL;
+	opening_set_value(opening, NULL);
 	opening->is_confirmed = false;
 	open_missing(opening);
 	return true;
@@ -252,8 +257,7 @@ static void open_as_removed(struct opening *opening)
 	file_of(fs, opening->node)->gone = true;
 	removed->is_replaced = true;
 	node_drop(fs, removed);
-	value_drop(opening->value);
-	opening->value = value_new(bytes_of("", 0), &opening->node->stat);
+	opening_set_value(opening, value_new(bytes_of("", 0), &opening->node->stat));
 	opening_answer(opening, opening->flags);
 }
 
@@ -315,6 +319,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	node_take_stat(replaced, znode);
 	replaced->is_replaced = true;
 	node_drop(opening->fs, replaced);
+	opening_set_value(opening, NULL);
 	open_existing(opening);
 }
 
@@ -336,8 +341,7 @@ static bool opens_remains(struct opening *opening)
 
 	if (opening->retry != RETRY_FOUND || opening_is_writing(opening) || !remains)
 		return false;
-	value_drop(opening->value);
-	opening->value = value_hold(remains);
+	opening_set_value(opening, value_hold(remains));
 	opening_answer(opening, opening->flags);
 	return true;
 }
@@ -364,8 +368,7 @@ static void on_renewed(void *data, int error, struct value *value)
 {
 	struct opening *opening = data;
 
-	value_drop(opening->value);
-	opening->value = value;
+	opening_set_value(opening, value);
 	opening->is_confirmed = !error;
 	if (!error)
 		opening_answer(opening, opening->flags);
@@ -427,7 +430,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 	if (code == ZK_OK && !error && !mode_permits(opening, znode))
 		error = EACCES;
 	if (code == ZK_OK && !error && (znode->known & ZNODE_DATA))
-		opening->value = value_hold(znode->value);
+		opening_set_value(opening, value_hold(znode->value));
 	join_done(opening->join, error);
 }
 
@@ -470,7 +473,7 @@ static void open_without_writing(struct opening *opening)
 	const struct handle *draft = view_draft(file, &opening->request->caller);
 
 	if (draft && !opening_is_writing(opening))
-		opening->value = view_value(draft);
+		opening_set_value(opening, view_value(draft));
 	if (opening->node->attached && (draft || file->unborn))
 		opening_answer(opening, opening->flags);
 	else
@@ -483,7 +486,7 @@ static void open_unlinked(struct opening *opening)
 	struct value *remains = opening->node->file->remains;
 
 	if (remains && !opening->value)
-		opening->value = value_hold(remains);
+		opening_set_value(opening, value_hold(remains));
 	opening_answer(opening, opening->flags);
 }
 

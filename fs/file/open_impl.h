@@ -37,6 +37,8 @@ struct opening {
 struct opening *opening_new(struct request *request, struct node *node,
 			    const struct fuse_file_info *fi);
 void opening_free(struct opening *opening);
+/* Replaces the value, and takes over the reference to the new one, which may be NULL. */
+void opening_set_value(struct opening *opening, struct value *value);
 bool opening_is_writing(const struct opening *opening);
 
 /* Each function from here on answers the request and frees the opening, now or later. */
