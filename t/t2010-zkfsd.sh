@@ -325,7 +325,7 @@ test_expect_success 'audit.enable: a line for each write has who did it, and Apa
 EOT
 
 prereq_PID_NAMESPACE () {
-	unshare --pid --fork true 2>/dev/null || { echo "no PID namespaces"; return 1; }
+	unshare --pid --fork --mount-proc true 2>/dev/null || { echo "no PID namespaces"; return 1; }
 }
 
 test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON, and ends in order at SIGTERM' - <<\EOT
@@ -339,7 +339,7 @@ test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON,
 	PYTHON
 	{ "$PYTHON" manager.py >states & } &&
 	wait_for 10 "test -e contained/manager" &&
-	{ NOTIFY_SOCKET=$PWD/contained/manager unshare --pid --fork \
+	{ NOTIFY_SOCKET=$PWD/contained/manager unshare --pid --fork --mount-proc \
 		"$builddir/zkfsd" -f --log-format json contained/zoo.cfg 2>json & } &&
 	shell=$! &&
 	wait_for 10 "grep -qx READY=1 states" &&
