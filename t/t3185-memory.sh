@@ -334,10 +334,9 @@ do
 		watches_survive crowd_out
 	EOT
 
-	# A remount drops unused names, as the kernel does when its memory is short.
 	test_expect_success "$options: they survive when the kernel drops the directories above them" - <<-\EOT
 		fresh_mount "$options" &&
-		watches_survive mount -i -o remount m
+		watches_survive drop_unused_inodes m
 	EOT
 done
 
@@ -346,7 +345,7 @@ test_expect_success 'so do those in a renamed tree' - <<\EOT
 	mkdir -p m/early/sub && echo 1 >m/early/sub/f && mkdir m/late && mv m/early m/late/ &&
 	watch events -e modify m/late/early/sub/f &&
 	mv m/late m/moved &&
-	mount -i -o remount m &&
+	drop_unused_inodes m &&
 	zk set /moved/early/sub/f 2 && wait_for 10 'grep MODIFY events'
 EOT
 

@@ -101,9 +101,8 @@ test_expect_success 'what has changed is read again and raised, and nothing else
 	test "$(requests m)" -lt 150
 '
 
-# A remount makes the kernel drop the unused inodes.
 test_expect_success ROOT 'a file without an inode is not read from the old cache' '
-	mount -i -n -o remount "$PWD/m" && wait_for 10 "test \$(status_of m inodes) -lt 10" &&
+	drop_unused_inodes m && wait_for 10 "test \$(status_of m inodes) -lt 10" &&
 	disconnect m && cli set /tree/2 new && cli delete /tree/3 && reconnect m &&
 	is_cached m &&
 	test_equal new "$(cat m/tree/2)" && test ! -e m/tree/3 && ! has_walked m
@@ -156,7 +155,7 @@ test_expect_success 'the option stale still has the files after a reconnection' 
 
 test_expect_success ROOT 'what the option stale has recalled is not kept' '
 	serve third && attach t stale &&
-	mount -i -n -o remount "$PWD/t" && wait_for 10 "test \$(status_of t inodes) -lt 10" &&
+	drop_unused_inodes t && wait_for 10 "test \$(status_of t inodes) -lt 10" &&
 	cli create /tree/2/child && sync t &&
 	disconnect t && wait_for 60 "grep stale_since t/.zkfs/status" && test -f t/tree/2 &&
 	reconnect t && cat t/tree/1 t/tree/3 &&
@@ -227,7 +226,7 @@ test_expect_success ROOT 'it also finds the deletion of a file whose inode is fo
 	touch n/late/own &&
 	lines "create /late/gone" "create /late/again" "create /late/stays" "create /late/early" | cli &&
 	wait_for 30 "test \$(grep -c CREATE late) = 5" &&
-	mount -i -n -o remount "$PWD/n" && wait_for 10 "test \$(status_of n inodes) -lt 5" &&
+	drop_unused_inodes n && wait_for 10 "test \$(status_of n inodes) -lt 5" &&
 	cli delete /late/early && wait_for 30 "grep DELETE late" && disconnect n &&
 	lines "delete /late/gone" "delete /late/own" "delete /late/again" "create /late/again" | cli &&
 	reconnect n && has_walked n && disconnect n && reconnect n && after_a_marker late n/late &&

@@ -366,6 +366,12 @@ status_of () {
 	sed -n "s/^$2 //p" "$1/.zkfs/status"
 }
 
+# drop_unused_inodes NAME: a remount makes the kernel drop them, as it does when its memory is short.
+# FUSE accepts a remount only through mount(2), which util-linux 2.39 and later avoid by default.
+drop_unused_inodes () {
+	LIBMOUNT_FORCE_MOUNT2=always mount -i -n -o remount "$PWD/$1"
+}
+
 # ---------------------------------------------------------------- the other client
 
 # zk COMMAND...: a ZooKeeper client that knows nothing of zkfs; see t/lib/zk.py.

@@ -65,8 +65,9 @@ class Mount:
             self.inspector.must("scan_mirror", "")
 
     def forget_inodes(self):
-        """A remount makes the kernel drop the unused inodes of this one file system."""
-        subprocess.run(["mount", "-i", "-n", "-o", "remount", self.point], check=True)
+        """As drop_unused_inodes in t/lib/zkfs.sh."""
+        subprocess.run(["mount", "-i", "-n", "-o", "remount", self.point], check=True,
+                       env={**os.environ, "LIBMOUNT_FORCE_MOUNT2": "always"})
 
     @contextlib.contextmanager
     def late_events(self):

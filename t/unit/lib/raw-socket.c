@@ -1,5 +1,6 @@
 #include "t/unit/lib/raw-socket.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <string.h>
@@ -59,7 +60,11 @@ int raw_connect(uint16_t port)
 
 void raw_send(int fd, const void *data, size_t size)
 {
-	assert_int_equal(send(fd, data, size, MSG_NOSIGNAL), size);
+	ssize_t sent = send(fd, data, size, MSG_NOSIGNAL);
+
+	if (sent < 0)
+		fail_msg("send: %s", strerror(errno));
+	assert_int_equal(sent, size);
 }
 
 uint16_t raw_free_port(void)

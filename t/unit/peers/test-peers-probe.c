@@ -88,16 +88,23 @@ static uint64_t expect_probe(struct fixture *f, int fd, const char *kind)
 	return endian_get_u64(got + 24);
 }
 
+/* There is data, or the server has closed the connection. */
+static bool is_readable(int fd)
+{
+	char byte;
+
+	return recv(fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN;
+}
+
 static void refuse_second(struct fixture *f, int member, msec_t pause_ms)
 {
 	int second = connect_second(f);
 	uint64_t token = expect_probe(f, member, "zkp?");
 	msec_t end_ms = loop_now_ms(&f->loop) + pause_ms;
-	char byte;
 
 	turn_until(f, loop_now_ms(&f->loop) >= end_ms);
 	send_probe(member, "zkp!", SID, MYID, token);
-	turn_until(f, recv(second, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN);
+	turn_until(f, is_readable(second));
 	if (f->duplicate_count > 0)
 		assert_int_equal(expect_probe(f, second, "zkp!"), REFUSAL_TOKEN);
 	peer_sees_the_end(f, second);
@@ -456,9 +463,8 @@ static void answers_about_the_line_do_not_keep_a_newcomer_out(void **state)
 	int member = begin(f, 1), second = connect_second(f);
 
 	expect_probe(f, member, "zkp?");
-	turn_until(f, saw(f, "7:second|") || (send_probe(member, "zkp!", SID, MYID, 0), false));
-	close(member);
-	close(second);
+	turn_until(f, is_readable(member) || (send_probe(member, "zkp!", SID, MYID, 0), false));
+	expect_replaced(f, member, second);
 }
 
 static void only_a_refusal_with_the_right_ids_is_reported(void **state)
