@@ -43,6 +43,10 @@ test_expect_success 'a seed that spoils two snapshots after the repair gets more
 	"$simulator" --seed 614937869 --story torn >out && test_grep " [1-9] waits extended" out
 '
 
+test_expect_success 'no commit is expected while every client sleeps or only pings' '
+	"$simulator" --seed 642302627 --story mostly-damaged
+'
+
 test_expect_success 'seeds in which memory is short' '
 	holds $((seeds / 8)) --story full && test "$(count "out of memory")" -ge 1
 '

@@ -125,6 +125,16 @@ static void let_ask(struct sim_ensemble *ensemble, bool may_ask)
 		crowd_of(ensemble)->clients[i].is_stopped = !may_ask;
 }
 
+static bool is_everybody_resting(const struct sim_ensemble *ensemble)
+{
+	const struct whole_client *clients = crowd_of(ensemble)->clients;
+
+	for (int i = 0; i < ensemble->client_count; i++)
+		if (!clients[i].is_asleep && !clients[i].is_dozing)
+			return false;
+	return ensemble->client_count > 0;
+}
+
 /* ---- what has to come after the repair ---- */
 
 static bool has_everybody_written(struct sim_ensemble *ensemble)
@@ -289,6 +299,7 @@ const struct sim_kind sim_whole_replicas = {
 	.begin = begin,
 	.end = end,
 	.let_ask = let_ask,
+	.is_everybody_resting = is_everybody_resting,
 	.client_count_max = CLIENTS_MAX,
 	.story_one_in = 4,
 	.reconfigure = reconfigure,

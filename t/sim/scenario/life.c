@@ -42,20 +42,28 @@ void life_need(struct sim_ensemble *ensemble, sim_condition_fn *condition, const
 	sim_fail(world, "%s in time", what);
 }
 
+/* The deadline leaves out the time in which no client asks for anything. */
 static void await_commit(struct sim_ensemble *ensemble)
 {
+	const struct sim_kind *kind = ensemble->kind;
 	struct sim_world *world = &ensemble->world;
 	size_t before = sim_check_count(ensemble->check);
 	int64_t end_us = world->now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000);
 
-	while (sim_check_count(ensemble->check) == before && world->now_us < end_us &&
-	       sim_world_step(world))
-		;
+	while (sim_check_count(ensemble->check) == before && world->now_us < end_us) {
+		bool is_rest = kind->is_everybody_resting && kind->is_everybody_resting(ensemble);
+		int64_t step_us = world->now_us;
+
+		if (!sim_world_step(world))
+			break;
+		if (is_rest)
+			end_us += world->now_us - step_us;
+	}
 	if (sim_check_count(ensemble->check) == before)
 		sim_fail(world, "no write commits in time");
 }
 
-/* Each commit has a deadline of its own: the clients may all rest for seconds between two. */
+/* Each commit has a deadline of its own. */
 void life_commit(struct sim_ensemble *ensemble, int64_t more)
 {
 	size_t count = sim_check_count(ensemble->check) + (size_t)more;

@@ -50,6 +50,8 @@ struct sim_kind {
 	void (*begin)(struct sim_ensemble *ensemble);
 	void (*end)(struct sim_ensemble *ensemble);
 	void (*let_ask)(struct sim_ensemble *ensemble, bool may_ask);
+	/* Every client sleeps or only pings, so no write can commit. May be NULL. */
+	bool (*is_everybody_resting)(const struct sim_ensemble *ensemble);
 	/* Ask each server that serves for a write whose answer nobody waits for. May be NULL. */
 	void (*probe)(struct sim_ensemble *ensemble);
 	int client_count_max;
