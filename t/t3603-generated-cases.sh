@@ -68,4 +68,16 @@ test_expect_success 'a revert turns a locked file with an uncommitted write into
 	generate 603048935 --replay steps
 EOT
 
+test_expect_success 'a mirror follows a forgotten file that becomes a directory during an outage' - <<\EOT
+	cat >steps <<-\EOF &&
+	'create', (2, 0), 'mkdir', '/d', 0o1777,
+	'create_znode', '/d/c', b'v1',
+	'compare_mirror', 0,
+	'leave', 0, True,
+	'make_directory_of', '/d/c', None,
+	'compare_mirror', 0,
+	EOF
+	generate 2 4 --replay steps
+EOT
+
 test_done

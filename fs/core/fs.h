@@ -251,7 +251,9 @@ struct fs {
 	/* A node is about to be detached. Or NULL. */
 	void (*on_detaching)(struct fs *fs, struct node *node);
 	/* The attached node of a file or directory is about to be freed. Or NULL. */
-	void (*on_forgetting)(struct fs *fs, struct bytes path, zxid_t czxid);
+	void (*on_forgetting)(struct fs *fs, const struct forgotten_node *node);
+	/* A node is about to be made for a znode that has none. Or NULL. */
+	void (*on_new_node)(struct fs *fs, const struct znode *znode);
 	/* It appends the lines of .zkfs/status that only fs/mount.c knows; or NULL. */
 	void (*print_status)(const struct fs *fs, struct buf *buf);
 	const char *root_path;        /* the chroot; "/" where there is none */

@@ -154,6 +154,14 @@ struct node {
 	bool change_waits;       /* in fs/events/inject.c: a MODIFIED of it is queued */
 };
 
+/* What an attached file or directory was when its node was freed. */
+struct forgotten_node {
+	struct bytes path;
+	uint64_t parent_nodeid;
+	zxid_t czxid;
+	bool is_dir;
+};
+
 struct node_table {
 	struct slabs slabs; /* of the full nodes */
 	struct map by_id;   /* this and the next: struct node_slot */

@@ -190,11 +190,16 @@ struct node *node_restore(struct fs *fs, struct node_slot *slot)
 
 void node_free_bare(struct fs *fs, struct node_slot *slot)
 {
+	const struct bare *bare = bare_of(slot);
+
 	if (fs->on_forgetting)
-		fs->on_forgetting(fs, map_entry_key(&slot->by_key), bare_of(slot)->czxid);
+		fs->on_forgetting(fs, &(struct forgotten_node){.path = map_entry_key(&slot->by_key),
+							       .parent_nodeid = bare->parent_nodeid,
+							       .czxid = bare->czxid,
+							       .is_dir = bare->is_dir});
 	map_remove(&fs->nodes.by_id, &slot->by_id);
 	map_remove(&fs->nodes.by_key, &slot->by_key);
-	node_leave_parent(fs, bare_of(slot)->parent_nodeid);
+	node_leave_parent(fs, bare->parent_nodeid);
 	bare_free(fs, bare_of(slot));
 }
 

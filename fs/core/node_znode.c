@@ -43,6 +43,8 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 
 	if (node && !node_is_root(node) && !node_is_unborn(node))
 		check_node(fs, node, znode, kind);
+	else if (!node && fs->on_new_node)
+		fs->on_new_node(fs, znode);
 	return node_get(fs, kind, path, NULL, znode->stat.czxid);
 }
 

@@ -153,8 +153,10 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 
 	if (!stat && zxid)
 		stat = &as_written;
-	if (kind != ZK_EVENT_NODE_DATA_CHANGED)
+	if (kind != ZK_EVENT_NODE_DATA_CHANGED) {
 		inject_own(fs, path, kind == ZK_EVENT_NODE_CREATED);
+		change_drop_forgotten(fs, path);
+	}
 	if (kind == ZK_EVENT_NODE_DELETED)
 		compare_drop_forgotten(fs->change->compare, path);
 	compare_own(fs->change->compare, kind, path, stat);
@@ -396,9 +398,15 @@ static void on_detaching(struct fs *fs, struct node *node)
 	compare_detaching(fs->change->compare, node);
 }
 
-static void on_forgetting(struct fs *fs, struct bytes path, zxid_t czxid)
+static void on_forgetting(struct fs *fs, const struct forgotten_node *node)
 {
-	compare_forgetting(fs->change->compare, path, czxid);
+	compare_forgetting(fs->change->compare, node->path, node->czxid);
+	change_note_forgotten(fs, node);
+}
+
+static void on_new_node(struct fs *fs, const struct znode *znode)
+{
+	(void)change_compare_forgotten(fs, znode);
 }
 
 static void on_relisting(struct fs *fs, struct znode *znode)
@@ -417,6 +425,7 @@ struct change *change_new(struct fs *fs)
 	fs->on_retyped = change_retype;
 	fs->on_detaching = on_detaching;
 	fs->on_forgetting = on_forgetting;
+	fs->on_new_node = on_new_node;
 	fs->znodes.on_relisting = on_relisting;
 	fs->znodes.on_attrs = change_raise_found_attrs;
 	fs->znodes.on_answered = on_answered;
@@ -431,6 +440,7 @@ void change_free(struct change *change)
 		return;
 	change->fs->on_detaching = NULL;
 	change->fs->on_forgetting = NULL;
+	change->fs->on_new_node = NULL;
 	change->fs->znodes.on_relisting = NULL;
 	while ((entry = map_first(&change->own))) {
 		struct own *own = map_item(entry, struct own, by_path);
@@ -444,5 +454,6 @@ void change_free(struct change *change)
 	map_release(&change->own);
 	compare_free(change->compare);
 	moves_free(change->moves);
+	free(change->forgotten);
 	free(change);
 }

@@ -45,6 +45,11 @@ void change_use_one_shot(struct fs *fs);
  * as a directory, and hides .data. What that means for watchers is raised instead.
  */
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode);
+/*
+ * Raise a DELETE and a CREATE if the znode has no node, and is not what its forgotten inode was.
+ * Returns whether they were raised.
+ */
+bool change_compare_forgotten(struct fs *fs, const struct znode *znode);
 /* Raise a new value of path, for the nodes that stand for it now. */
 void change_raise_value(struct fs *fs, struct bytes path);
 /* Ask what the znode of a node is now, and replace the node if its type has changed. */

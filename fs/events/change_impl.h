@@ -13,8 +13,10 @@
  *	change.c            events, own writes and what waits for their ends, a lost connection
  *	change_one_shot.c   what one-shot watches tell
  *	change_raise.c      what a change means for the kernel, and for those who watch
+ *	change_forgotten.c  another type or znode under a name that has no inode
  */
 struct compare;
+struct forgotten_record;
 struct moves;
 
 struct change {
@@ -22,6 +24,7 @@ struct change {
 	struct map own; /* struct own, by path */
 	struct compare *compare;
 	struct moves *moves;
+	struct forgotten_record *forgotten; /* the table of change_forgotten.c; or NULL */
 	uint64_t notice_count;
 	unsigned awaited_count;     /* of the type checks in flight that a sync waits for */
 	change_observer_fn observe; /* or NULL */
@@ -49,6 +52,18 @@ static inline struct own *change_own_find(const struct change *change, struct by
 
 	return entry ? map_item(entry, struct own, by_path) : NULL;
 }
+
+/* ---- change_forgotten.c ---- */
+
+void change_note_forgotten(struct fs *fs, const struct forgotten_node *node);
+/* Watchers have heard of a creation or a deletion of path. */
+void change_drop_forgotten(struct fs *fs, struct bytes path);
+/* Whether watchers may know path as a file, although it has no node. */
+bool change_is_forgotten_file(struct fs *fs, struct bytes path);
+/* Raise a DELETE and a CREATE for such a file. */
+void change_retype_forgotten(struct fs *fs, struct bytes path);
+/* The children of path may have changed. If it is such a file, ask whether it still is one. */
+void change_check_forgotten(struct fs *fs, struct bytes path);
 
 /* ---- change_raise.c ---- */
 

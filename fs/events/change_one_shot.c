@@ -352,6 +352,7 @@ void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes 
 		return;
 	if (type == ZK_EVENT_NODE_CHILDREN_CHANGED) {
 		look_for_chmod(fs, path);
+		change_check_forgotten(fs, path);
 	} else if (type == ZK_EVENT_NODE_DELETED) {
 		take_deleted_name(fs, path);
 	} else if (type == ZK_EVENT_NODE_DATA_CHANGED && !is_left_to_own(fs, path)) {

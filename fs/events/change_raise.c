@@ -42,6 +42,9 @@ static void take_created(struct fs *fs, struct bytes path)
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
+	change_drop_forgotten(fs, path);
+	if (change_is_forgotten_file(fs, zk_path_parent(path)))
+		change_retype_forgotten(fs, zk_path_parent(path));
 	parent = node_of_path_live(fs, zk_path_parent(path));
 	if (!parent)
 		return;
@@ -77,6 +80,7 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
 		return;
 	compare_deleted(fs->change->compare, path);
 	compare_drop_forgotten(fs->change->compare, path);
+	change_drop_forgotten(fs, path);
 	if (node)
 		node_hold(node);
 	if (parent) {

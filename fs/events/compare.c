@@ -5,6 +5,7 @@
 
 #include "fs/core/name.h"
 #include "fs/core/reply.h"
+#include "fs/events/change_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -208,8 +209,10 @@ static struct compare_item *add_name(struct compare *compare,
 	const struct node *dir = node_of_path_live(compare->fs, zk_path_parent(changed->path));
 	struct compare_item *item;
 
-	if (!dir || !node_is_dir(dir) || changed->kind == ZK_CHANGED_CHILDREN ||
-	    name_is_contender(zk_path_name(changed->path)))
+	if (!dir || !node_is_dir(dir) || name_is_contender(zk_path_name(changed->path)))
+		return NULL;
+	if (changed->kind == ZK_CHANGED_CHILDREN &&
+	    !change_is_forgotten_file(compare->fs, changed->path))
 		return NULL;
 	item = compare_add(compare, changed->path);
 	item->is_name = true;

@@ -201,6 +201,8 @@ static void compare_name(const struct compare_item *item, struct znode *znode)
 	if (znode->stat.czxid <= compare->seen_zxid) {
 		if (is_changed(item, &znode->stat))
 			compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+		else if (znode->stat.pzxid > compare->seen_zxid && !compare->fs->znodes.one_shot)
+			change_check_forgotten(compare->fs, path);
 		compare_attrs(item, znode);
 		return;
 	}

@@ -1,5 +1,6 @@
 fs_libfs_a_SOURCES += \
 	%D%/change.c %D%/change.h \
+	%D%/change_forgotten.c \
 	%D%/change_impl.h \
 	%D%/change_one_shot.c \
 	%D%/change_raise.c \

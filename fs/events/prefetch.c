@@ -73,6 +73,11 @@ static void take_modified(struct fs *fs, struct command *command, int32_t code,
 		hold_node(command, node_new_detached(fs, NODE_FILE, path));
 }
 
+static bool is_about_inode(const struct command *command)
+{
+	return command->kind == COMMAND_MODIFIED || command->kind == COMMAND_ATTRS;
+}
+
 static void take_answer(struct fs *fs, struct command *command, int32_t code,
 			const struct znode *znode)
 {
@@ -89,7 +94,9 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);
 		command->has_data = znode->stat.data_length > 0;
 	}
-	if (command->kind == COMMAND_MODIFIED)
+	if (code == ZK_OK && is_about_inode(command) && change_compare_forgotten(fs, znode))
+		command->is_void = true;
+	else if (command->kind == COMMAND_MODIFIED)
 		take_modified(fs, command, code, znode);
 	else if (command->kind == COMMAND_ATTRS && code == ZK_OK)
 		hold_node(command, node_of_znode(fs, znode));
@@ -193,8 +200,6 @@ static bool may_modify(const struct commands *commands, struct command *command)
 {
 	struct command *end = find_end(commands, command);
 
-	if (command->is_void)
-		return false;
 	if (!command->node && end)
 		hold_node(command, command_tombstone(commands->fs, end));
 	/* Any other detached node was removed through this mount. */
@@ -214,7 +219,8 @@ enum prefetch_result prefetch_take(struct prefetch *prefetch, struct command *co
 		command->is_link = end->node->is_link;
 		command->has_data |= end->node->stat.data_length > 0;
 	}
-	if (command->kind == COMMAND_MODIFIED && !may_modify(prefetch->commands, command))
+	if (command->is_void ||
+	    (command->kind == COMMAND_MODIFIED && !may_modify(prefetch->commands, command)))
 		return PREFETCH_SKIP;
 	return PREFETCH_PERFORM;
 }
