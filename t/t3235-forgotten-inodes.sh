@@ -17,6 +17,7 @@ begin () {
 	for name in "to-file", "filled", "parent":
 	    zk.create(f"/w/{name}", None)
 	zk.create("/w/parent/old", b"old")
+	zk.create("/w/empty", b"")
 	EOF
 	mount_for_now m "$1" "$(cat way/addr)" &&
 	ls -l m/w &&
@@ -93,11 +94,43 @@ do
 		zk create /w/locked/f new && raised locked
 	'
 
+	test_expect_success "$options: a file that is looked up again gets its events once" - <<-\EOT
+		begin "$options,timeout=120" && stat m/w/child &&
+		zk run <<-\EOF &&
+		multi = zk.transaction()
+		multi.create("/w/child/a")
+		multi.create("/w/child/b")
+		multi.commit()
+		EOF
+		raised child
+	EOT
+
+	test_expect_success "$options,emptydir: an empty directory becomes a file" '
+		begin "$options,emptydir,timeout=120" && zk set /w/empty new &&
+		wait_for 30 "grep \"^CREATE m/w/empty\" events" &&
+		test_equal "DELETE,ISDIR m/w/empty" "$(head -n 1 events)"
+	'
+
 	test_expect_success "$options: a later watcher gets no events of what was before" '
 		begin "$options,timeout=120" && unwatch && ! wait $watcher &&
 		drop_unused_inodes m && wait_for 10 "test \$(status_of m inodes) -lt 4" &&
 		change && sync m && watch events -e create,delete m/w && ls -l m/w && raised
 	'
 done
+
+test_expect_success 'a link that loses its target becomes a file' - <<\EOT
+	begin posix,timeout=120 && ln -s same m/w/link && unwatch &&
+	watch events -e create,delete m/w &&
+	drop_unused_inodes m && wait_for 10 'test "$(status_of m inodes)" -lt 5' &&
+	zk set /w/link '' && raised link && test -f m/w/link && ! test -h m/w/link
+EOT
+
+test_expect_success 'the types are still known after an own rename of the directory' '
+	begin watch=tree,timeout=120 && mv m/w m/v && mv m/v m/w && change && raised_all
+'
+
+test_expect_success 'watch=nodes does not take that rename for a replacement' '
+	begin watch=nodes,timeout=120 && mv m/w m/v && mv m/v m/w && ls -l m/w && raised
+'
 
 test_done

@@ -287,10 +287,14 @@ static void remove_node(struct fs *fs, struct node *node)
 {
 	if (fs->on_forgetting && node->attached &&
 	    (node->kind == NODE_FILE || node->kind == NODE_DIR))
-		fs->on_forgetting(fs, &(struct forgotten_node){.path = bytes_of_text(node->path),
-							       .parent_nodeid = node->parent_nodeid,
-							       .czxid = node->czxid,
-							       .is_dir = node->kind == NODE_DIR});
+		fs->on_forgetting(fs, &(struct forgotten_node){
+					      .path = bytes_of_text(node->path),
+					      .parent_nodeid = node->parent_nodeid,
+					      .czxid = node->czxid,
+					      .is_dir = node->kind == NODE_DIR,
+					      .is_link = node->is_link,
+					      .is_empty_dir = node->is_empty_dir,
+				      });
 	detach(fs, node);
 	map_remove(&fs->nodes.by_id, &node->slot.by_id);
 	node_free(fs, node);

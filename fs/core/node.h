@@ -160,6 +160,8 @@ struct forgotten_node {
 	uint64_t parent_nodeid;
 	zxid_t czxid;
 	bool is_dir;
+	bool is_link;
+	bool is_empty_dir;
 };
 
 struct node_table {

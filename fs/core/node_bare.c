@@ -193,10 +193,14 @@ void node_free_bare(struct fs *fs, struct node_slot *slot)
 	const struct bare *bare = bare_of(slot);
 
 	if (fs->on_forgetting)
-		fs->on_forgetting(fs, &(struct forgotten_node){.path = map_entry_key(&slot->by_key),
-							       .parent_nodeid = bare->parent_nodeid,
-							       .czxid = bare->czxid,
-							       .is_dir = bare->is_dir});
+		fs->on_forgetting(fs, &(struct forgotten_node){
+					      .path = map_entry_key(&slot->by_key),
+					      .parent_nodeid = bare->parent_nodeid,
+					      .czxid = bare->czxid,
+					      .is_dir = bare->is_dir,
+					      .is_link = bare->is_link,
+					      .is_empty_dir = bare->is_empty_dir,
+				      });
 	map_remove(&fs->nodes.by_id, &slot->by_id);
 	map_remove(&fs->nodes.by_key, &slot->by_key);
 	node_leave_parent(fs, bare->parent_nodeid);

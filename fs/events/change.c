@@ -153,10 +153,10 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 
 	if (!stat && zxid)
 		stat = &as_written;
-	if (kind != ZK_EVENT_NODE_DATA_CHANGED) {
+	if (kind != ZK_EVENT_NODE_DATA_CHANGED)
 		inject_own(fs, path, kind == ZK_EVENT_NODE_CREATED);
-		change_drop_forgotten(fs, path);
-	}
+	if (kind == ZK_EVENT_NODE_CREATED)
+		change_move_forgotten(fs, path, stat ? stat->czxid : 0);
 	if (kind == ZK_EVENT_NODE_DELETED)
 		compare_drop_forgotten(fs->change->compare, path);
 	compare_own(fs->change->compare, kind, path, stat);
@@ -406,7 +406,8 @@ static void on_forgetting(struct fs *fs, const struct forgotten_node *node)
 
 static void on_new_node(struct fs *fs, const struct znode *znode)
 {
-	(void)change_compare_forgotten(fs, znode);
+	if (!change_compare_forgotten(fs, znode))
+		change_drop_forgotten(fs, bytes_of_text(znode->path));
 }
 
 static void on_relisting(struct fs *fs, struct znode *znode)

@@ -25,8 +25,10 @@ enum {
 };
 
 struct forgotten_record {
-	uint64_t key : 63;
+	uint64_t key : 61;
 	uint64_t is_dir : 1;
+	uint64_t is_link : 1;
+	uint64_t is_empty_dir : 1;
 	zxid_t czxid; /* 0: the record is free */
 };
 
@@ -37,7 +39,7 @@ static uint64_t key_of(uint64_t dir_nodeid, struct bytes path)
 	const uint64_t hash_key[2] = {dir_nodeid};
 	struct bytes name = zk_path_name(path);
 
-	return siphash(hash_key, name.data, bytes_size(name)) >> 1;
+	return siphash(hash_key, name.data, bytes_size(name)) >> 3;
 }
 
 static size_t set_count(const struct fs *fs)
@@ -72,7 +74,13 @@ void change_note_forgotten(struct fs *fs, const struct forgotten_node *node)
 	while (at < SET_SIZE - 1 && set[at].czxid != 0)
 		at++;
 	memmove(set + 1, set, at * sizeof(*set));
-	*set = (struct forgotten_record){.key = key, .is_dir = node->is_dir, .czxid = node->czxid};
+	*set = (struct forgotten_record){
+		.key = key,
+		.is_dir = node->is_dir,
+		.is_link = node->is_link,
+		.is_empty_dir = node->is_empty_dir,
+		.czxid = node->czxid,
+	};
 }
 
 /* NULL also if the kernel does not hold the directory, because then nobody watches it. */
@@ -103,6 +111,14 @@ void change_drop_forgotten(struct fs *fs, struct bytes path)
 		record->czxid = 0;
 }
 
+void change_move_forgotten(struct fs *fs, struct bytes path, zxid_t czxid)
+{
+	struct forgotten_record *record = find(fs, path);
+
+	if (record)
+		record->czxid = node_of_path(fs, path) ? 0 : czxid;
+}
+
 bool change_is_forgotten_file(struct fs *fs, struct bytes path)
 {
 	const struct forgotten_record *record = find(fs, path);
@@ -122,6 +138,15 @@ void change_retype_forgotten(struct fs *fs, struct bytes path)
 	inject_created(fs, dir, path);
 }
 
+static bool has_other_type(const struct fs *fs, const struct forgotten_record *record,
+			   const struct znode *znode)
+{
+	if (znode_is_shown_as_dir(fs, znode))
+		return !record->is_dir;
+	return record->is_dir ? record->is_empty_dir
+			      : record->is_link != node_shows_link(fs, znode);
+}
+
 bool change_compare_forgotten(struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
@@ -134,7 +159,7 @@ bool change_compare_forgotten(struct fs *fs, const struct znode *znode)
 	if (record->czxid != znode->stat.czxid)
 		differs = fs->znodes.one_shot;
 	else
-		differs = !record->is_dir && znode_is_shown_as_dir(fs, znode);
+		differs = has_other_type(fs, record, znode);
 	if (differs)
 		change_retype_forgotten(fs, path);
 	return differs;

@@ -56,8 +56,10 @@ static inline struct own *change_own_find(const struct change *change, struct by
 /* ---- change_forgotten.c ---- */
 
 void change_note_forgotten(struct fs *fs, const struct forgotten_node *node);
-/* Watchers have heard of a creation or a deletion of path. */
+/* The name gets a node, or watchers have heard of its creation or deletion. */
 void change_drop_forgotten(struct fs *fs, struct bytes path);
+/* An own rename of a directory above path has created its znode again. */
+void change_move_forgotten(struct fs *fs, struct bytes path, zxid_t czxid);
 /* Whether watchers may know path as a file, although it has no node. */
 bool change_is_forgotten_file(struct fs *fs, struct bytes path);
 /* Raise a DELETE and a CREATE for such a file. */

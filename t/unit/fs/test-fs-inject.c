@@ -183,6 +183,11 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 	return true;
 }
 
+bool change_compare_forgotten(struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 }
