@@ -45,6 +45,10 @@ reads_of_mount () {
 	sed -n 's/^syscr: //p' "/proc/$(mount_pid m)/io"
 }
 
+cpu_ticks () {
+	awk '{ print $14 + $15 }' "/proc/$(mount_pid m)/stat"
+}
+
 packets_received () {
 	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
 }
@@ -208,7 +212,10 @@ test_expect_success 'a directory that is larger than the cache costs a few reque
 	fresh_mount cache=256k &&
 	before=$(packets_received) &&
 	timeout 120 du -s m/flat &&
-	test $(($(packets_received) - before)) -lt $((12000 * 8))
+	test $(($(packets_received) - before)) -lt $((12000 * 8)) &&
+	small=$(cpu_ticks) && umount_zkfs m && mount_zkfs m && du -s m/flat &&
+	echo "ticks: $small with the small cache, $(cpu_ticks) with the default" &&
+	test "$small" -lt $((($(cpu_ticks) + 10) * 5))
 EOT
 
 test_expect_success PRUNE 'long lists of few directories are within the bound too' - <<\EOT

@@ -64,6 +64,16 @@ size_t listing_size(const struct znode *dir)
 	return dir->listing ? dir->listing->size : 0;
 }
 
+/* A listing that fills the cache would be evicted at once, and built again for each lookup. */
+static bool fits(const struct znode_cache *cache, const struct znode *dir)
+{
+	size_t count = (size_t)dir->stat.num_children;
+
+	return count <= LISTING_NAMES_MAX &&
+	       count * sizeof(struct listed) + bytes_size(dir->children.encoded) <=
+		       cache->unpinned_max / 2;
+}
+
 /* The listing, built now if the list is known; or NULL. */
 static struct cached_listing *listing_of(struct znode_cache *cache, struct znode *dir)
 {
@@ -71,8 +81,7 @@ static struct cached_listing *listing_of(struct znode_cache *cache, struct znode
 	struct cached_listing *listing;
 	struct bytes name;
 
-	if (dir->listing || (dir->known & parts) != parts ||
-	    dir->children.count > LISTING_NAMES_MAX)
+	if (dir->listing || (dir->known & parts) != parts || !fits(cache, dir))
 		return dir->listing;
 	listing = mem_alloc(sizeof(*listing));
 	*listing = (struct cached_listing){.czxid = dir->stat.czxid,
@@ -171,7 +180,7 @@ bool listing_renew(struct fs *fs, struct bytes path)
 	listing = listing_of(&fs->znodes, dir);
 	if (listing && has(listing, path))
 		return false;
-	if (!listing && dir->stat.num_children <= LISTING_NAMES_MAX &&
+	if (!listing && fits(&fs->znodes, dir) &&
 	    ++dir->unlisted_count > (unsigned)dir->stat.num_children / NAMES_PER_LOOKUP)
 		part = ZNODE_CHILDREN;
 	znode_refresh(fs, znode_path(dir), part);
