@@ -46,7 +46,7 @@ test_expect_success RELEASED 'status warns of a listed server whose older ensemb
 	says "$(address_of other) has another leader"
 '
 
-use_release "$latest_release"
+use_release 1.2.0
 
 test_expect_success RELEASED 'a clone that older members do not answer gets safe advice' '
 	stop_ensemble && start_member released 1 2 3 &&
