@@ -214,7 +214,7 @@ is_unknown () {
 	stop_server "$1"
 }
 
-for name in $(releases_after 0.1.0)
+for name in 1.0.0 1.1.0 1.2.0
 do
 	use_release "$name"
 	test_expect_success RELEASED "release $name is asked without harm" '
