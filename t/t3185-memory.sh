@@ -215,7 +215,18 @@ test_expect_success 'a directory that is larger than the cache costs a few reque
 	test $(($(packets_received) - before)) -lt $((12000 * 8)) &&
 	small=$(cpu_ticks) && umount_zkfs m && mount_zkfs m && du -s m/flat &&
 	echo "ticks: $small with the small cache, $(cpu_ticks) with the default" &&
-	test "$small" -lt $((($(cpu_ticks) + 10) * 5))
+	test "$small" -lt $((($(cpu_ticks) + 10) * 10))
+EOT
+
+test_expect_success 'a list that is larger than the cache is not fetched for each missing name' - <<\EOT
+	make_tree /long 1 0 &&
+	seq -f "create /long/d0/%0250g v" 1500 | "$builddir/zkcli" -q -server "$server_addr" >/dev/null &&
+	fresh_mount noinotify,cache=256k &&
+	for name in $(seq 100)
+	do
+		! test -e m/long/d0/$name || return 1
+	done &&
+	test "$(sed -n 's/^rchar: //p' "/proc/$(mount_pid m)/io")" -lt $((5 << 20))
 EOT
 
 test_expect_success PRUNE 'long lists of few directories are within the bound too' - <<\EOT

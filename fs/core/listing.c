@@ -70,8 +70,7 @@ static bool fits(const struct znode_cache *cache, const struct znode *dir)
 	size_t count = (size_t)dir->stat.num_children;
 
 	return count <= LISTING_NAMES_MAX &&
-	       count * sizeof(struct listed) + bytes_size(dir->children.encoded) <=
-		       cache->unpinned_max / 2;
+	       count * (sizeof(struct listed) + dir->mean_name_size) <= cache->unpinned_max / 2;
 }
 
 /* The listing, built now if the list is known; or NULL. */

@@ -90,6 +90,8 @@ void znode_store_children(struct znode_cache *cache, struct znode *znode,
 		znode->children_memory = size ? mem_dup(children->encoded.data, size) : no_children;
 		znode->children = *children;
 		znode->children.encoded.data = znode->children_memory;
+		if (children->count > 0)
+			znode->mean_name_size = (unsigned)(size / (size_t)children->count);
 	} else {
 		znode->known &= ~(unsigned)ZNODE_CHILDREN;
 	}

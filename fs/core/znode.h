@@ -166,6 +166,7 @@ struct znode {
 	/* For fs/core/listing.h: */
 	struct cached_listing *listing; /* owned; or NULL */
 	unsigned unlisted_count;        /* lookups that found no listing */
+	unsigned mean_name_size;        /* in the last list, which may have been evicted; or 0 */
 	bool is_listed_ms_new; /* the Stat that shows the change at listed_ms is still to come */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
