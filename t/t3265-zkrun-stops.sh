@@ -48,11 +48,13 @@ test_expect_success 'a remaining process finishes under the lock, without a sign
 	: >a/done && ends a 3 && ends b 0 && ! test -e a/terms && test_cmp /dev/null a/log
 EOT
 
+# Its child has the same name between fork and exec, and is then counted: "(pid 42 and 1 more)".
 test_expect_success 'one that stays is stopped and named, and the status is that of the command' - <<\EOT
 	spawn a lock --grace 0.2 m1/f leave 0 && runs a && ends a 0 &&
 	test -s a/terms && ! alive "$(cat a/command)" &&
-	test_grep "SIGTERM to patient (pid $(cat a/command)).*left running; see --keep" a/log &&
-	test_grep "SIGKILL to patient (pid $(cat a/command))" a/log
+	named="patient (pid $(cat a/command)\( and [0-9]* more\)\{0,1\})" &&
+	test_grep "SIGTERM to $named.*left running; see --keep" a/log &&
+	test_grep "SIGKILL to $named" a/log
 EOT
 
 test_expect_success '--keep leaves it running after a success, and not after a failure' - <<\EOT
