@@ -172,11 +172,12 @@ test_expect_success RELEASED 'on a mount of 1.2.0, a command has the time that t
 	saves a && ends a 75 && ends b 0 && ! grep 'left to expire' old-mount/log
 EOT
 
-# The lease has about 8.5 seconds, and the command is stopped when 2 remain.
+# A new mount's lease has almost 10 seconds, and the command is stopped when 2 remain. The first
+# lease of a mount that has been idle begins at an earlier ping, and can be too short for this pause.
 test_expect_success 'a pause of the mount is subtracted from the lease once' - <<\EOT
-	spawn a lock m1/f patient && runs a &&
-	test_when_finished "kill -s CONT $(mount_pid m1)" && silence "$(mount_pid m1)" &&
-	passes 3800 && kill -s CONT "$(mount_pid m1)" && sync m1 && passes 500 &&
+	mount_zkfs paused && spawn a lock paused/f patient && runs a && mount=$(mount_pid paused) &&
+	test_when_finished "kill -s CONT $mount" && silence "$mount" &&
+	passes 4500 && kill -s CONT "$mount" && sync paused && passes 500 &&
 	: >a/done && ends a 0 && ! test -e a/terms
 EOT
 
