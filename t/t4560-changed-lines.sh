@@ -107,8 +107,13 @@ test_expect_success '--recover continues without a majority of the former voters
 	agree 1 4 5
 '
 
-test_expect_success 'the only voter of its lines starts alone' '
+test_expect_success 'the only voter of its lines needs --recover too' '
 	give_up 4 5 &&
+	: >1/log &&
+	roll 1 1 &&
+	wait_for 30 "says 1 \"voters too: 1, 4, 5\"" &&
+	stop_member 1 &&
+	zkfsd --recover 1/zoo.cfg &&
 	roll 1 1 &&
 	agree 1
 '

@@ -188,16 +188,13 @@ void zab_abort_staged(struct zab *zab)
 
 /* ---- the start ---- */
 
-/* A server without a vote waits for all voters anyway, and the only voter starts alone. */
+/* A server whose data is not of an ensemble waits for all voters anyway. */
 static void read_voter_sets(struct zab *zab, struct jute_reader *reader)
 {
 	struct voter_sets voter_sets = voter_sets_read(reader);
 
-	if (!zab_traits(zab).is_of_ensemble)
-		return;
-	if (members_voter_count(&zab->committed_members) == 1)
-		voter_sets = voter_sets_of(&zab->committed_members);
-	zab_set_voter_sets(zab, &voter_sets);
+	if (zab_traits(zab).is_of_ensemble)
+		zab_set_voter_sets(zab, &voter_sets);
 }
 
 /* Without them only what the log still has can be compared. */

@@ -30,13 +30,13 @@ static void begin_small(struct sim_ensemble *ensemble, const struct members *sma
 	life_commit(ensemble, life_draw(ensemble, 1, LIFE_COMMITS_MAX));
 }
 
-/* As a rollout does that is rolled back now and then. The only voter of its lines starts alone. */
+/* As a rollout does that is rolled back now and then. */
 static void change_lines(struct sim_ensemble *ensemble, const struct members *small)
 {
 	for (int64_t left = life_draw(ensemble, 0, CHANGES_MAX); left > 0; left--) {
 		struct sim_host *host =
 			ensemble->hosts[life_draw(ensemble, 1, (int64_t)small->count) - 1];
-		bool goes_back = small->count > 1 && sim_one_in(&ensemble->chance, 3);
+		bool goes_back = sim_one_in(&ensemble->chance, 3);
 
 		restart_with(host, goes_back ? small : &ensemble->members);
 		pause_for_a_while(ensemble);
