@@ -342,7 +342,7 @@ EOT
 
 # store.c derives the standing of stored data. All other code asks quorum/rights.h or standing.h.
 test_expect_success 'only the store compares a standing, when it opens its data' - <<\EOT
-	standing='ZAB_(MEMBER|EMPTY|ALONE|FORMING|COPY|DAMAGED)\b' &&
+	standing='ZAB_(MEMBER|EMPTY|ALONE|FORMING|COPY|DAMAGED|MOVED|LOGLESS)\b' &&
 	(
 		cd "$srcdir" &&
 		grep -rlE --include='*.[ch]' "([=!<>]=|[^-]>|<|case) $standing|$standing ([=!]=|[<>])" src fs replica

@@ -94,6 +94,14 @@ test_expect_success 'a member that has dropped a commit waits for all voters, bu
 	tells torn
 '
 
+test_expect_success 'an old copy of a voter elects no leader, and moved voters keep every write' '
+	tells old-copy && tells moved
+'
+
+test_expect_success 'voters without their logs get data from a quorum, or wait for those logs' '
+	tells logless
+'
+
 test_expect_success 'two single servers with data are no ensemble, and keep it' '
 	tells two-alone
 '
@@ -129,6 +137,8 @@ story_of () {
 	follow-any-leader|admit-any-learner) echo misdirected ;;
 	damaged-form|damaged-is-member) echo mostly-damaged ;;
 	torn-votes-at-once) echo torn ;;
+	old-copy-votes) echo old-copy ;;
+	logless-form) echo logless ;;
 	lagging-leads) echo survivors ;;
 	yield-to-old-disk|forming-ends-early|replace-alone) echo left-out ;;
 	wait-for-gone) echo starts ;;

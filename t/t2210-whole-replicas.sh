@@ -39,6 +39,12 @@ test_expect_success 'seeds with damaged disks' '
 	holds $((seeds / 12)) --story torn
 '
 
+test_expect_success 'seeds with copied directories and missing logs' '
+	holds $((seeds / 24)) --story old-copy &&
+	holds $((seeds / 24)) --story moved &&
+	holds $((seeds / 24)) --story logless
+'
+
 test_expect_success 'a seed that spoils two snapshots after the repair gets more time' '
 	"$simulator" --seed 614937869 --story torn >out && test_grep " [1-9] waits extended" out
 '

@@ -197,7 +197,7 @@ test_expect_success 'a member that lost its log in a crash has no vote until it 
 	kill_member 2 &&
 	launch_member zkfsd 3 &&
 	wait_for 30 "says 3 \"has no vote until it has synchronized\"" &&
-	wait_for 30 "says 3 \"has a vote when all voters are there\"" &&
+	wait_for 30 "says 3 \"Log missing: server 3\"" &&
 	test -z "$(mode_of 3)" &&
 	start_member zkfsd 2 &&
 	serves 3 &&
@@ -205,9 +205,10 @@ test_expect_success 'a member that lost its log in a crash has no vote until it 
 	same_trees
 '
 
-test_expect_success 'where all lost it, they go on with what all have together' '
+test_expect_success 'where all have given it up, they go on with what all have together' '
 	kill_member 1 && kill_member 2 && kill_member 3 &&
 	lose_logs 1 2 3 &&
+	touch 1/data/zkfs-1/log-is-lost 2/data/zkfs-1/log-is-lost 3/data/zkfs-1/log-is-lost &&
 	start_member zkfsd 1 2 3 &&
 	has kept 1 2 3 &&
 	has more 1 2 3 &&

@@ -146,6 +146,14 @@ test_expect_success 'Replace a disk' '
 	all_serve wednesday 1 2 3
 '
 
+test_expect_success BIRTH_TIME 'Move a data directory' '
+	on 3 "zkServer.sh stop" &&
+	cp -a 3/data 3/moved && rm -r 3/data && mv 3/moved 3/data &&
+	follow "Move a data directory" >out &&
+	test_grep "marked as current" out &&
+	all_serve wednesday 1 2 3
+'
+
 test_expect_success 'A wrong tree' '
 	run_example "Damaged data" 2 >out &&
 	test_grep " 0 different" out &&

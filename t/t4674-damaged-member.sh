@@ -107,7 +107,8 @@ test_expect_success 'a damaged member stays out of another ensemble' '
 
 test_expect_success 'a log that is elsewhere is no damage' '
 	crash_two && mkdir 1/elsewhere && mv 1/data/zkfs-1/l* 1/elsewhere &&
-	refuses "check dataLogDir" -f 1/zoo.cfg && mv 1/elsewhere/* 1/data/zkfs-1
+	: >1/log && launch_member zkfsd 1 && soon_logs 1 "lacks the log.*correct dataLogDir" &&
+	stop_member 1 && ! grep "given up" 1/log && mv 1/elsewhere/* 1/data/zkfs-1
 '
 
 test_expect_success 'after a power failure, a majority with a torn commit elects a leader' '

@@ -9,10 +9,6 @@ test_skip_file_without SQLITE3
 : "${DAMAGE_TRIALS:=15}" "${DAMAGE_SEED:=1}"
 store=trial/data/zkfs-1
 
-prereq_BIRTH_TIME () {
-	test "$(stat -c %W .)" != 0 || { echo 'the file system has no birth times'; return 1; }
-}
-
 prereq_STRACE () { needs_program strace; }
 
 zkfsd () {

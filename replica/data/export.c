@@ -61,8 +61,13 @@ static int open_store(struct export *export, const struct config *config, struct
 	return error;
 }
 
-static int check_not_given_up(const struct export *export, struct error *ret_error)
+static int check_is_whole(const struct export *export, struct error *ret_error)
 {
+	if (standing_traits(store_state(export->store)->standing).lacks_log)
+		return error_set(ret_error, -ENODATA,
+				 "%s lacks the log of this server: mount or correct dataLogDir, or "
+				 "start the server in its ensemble first",
+				 export->config->data_log_dir);
 	if (standing_traits(store_state(export->store)->standing).is_given_up)
 		return store_quarantine_refuse(export->config->data_dir, ret_error);
 	return 0;
@@ -74,7 +79,7 @@ static int open_export(struct export *export, const struct config *config, struc
 
 	if (!error)
 		error = recovery_read(export->store, config, &export->data, ret_error);
-	return error ? error : check_not_given_up(export, ret_error);
+	return error ? error : check_is_whole(export, ret_error);
 }
 
 static void close_export(struct export *export)
@@ -307,7 +312,7 @@ static int check_standing(const struct export *export, struct error *ret_error)
 	if (traits.is_blank)
 		return error_set(ret_error, -ENOENT, "there is no data in %s/zkfs-%d",
 				 export->config->data_dir, STORE_FORMAT);
-	if (traits.may_lack_writes)
+	if (traits.may_lack_writes || traits.may_be_old)
 		return error_set(ret_error, -EBADMSG,
 				 "%s/zkfs-%d may lack acknowledged writes: start this server in "
 				 "its ensemble first",
@@ -356,7 +361,7 @@ int export_verify(const struct config *config, struct data_summary *ret_summary,
 		error = data_summary_of_store(export.store, &files, &options, ret_summary,
 					      ret_error);
 	if (!error)
-		error = check_not_given_up(&export, ret_error);
+		error = check_is_whole(&export, ret_error);
 	close_export(&export);
 	free(log);
 	free(data);

@@ -6,6 +6,7 @@ replica_data_libdata_a_SOURCES = \
 	%D%/export.c %D%/export.h \
 	%D%/import.c %D%/import.h \
 	%D%/live_copy.c %D%/live_copy.h \
+	%D%/membership.c %D%/membership.h \
 	%D%/oversized.c %D%/oversized.h \
 	%D%/recovery.c %D%/recovery.h \
 	%D%/rehearsal.c %D%/rehearsal.h \

@@ -3,29 +3,40 @@
 #include <stdlib.h>
 
 #include "replica/config/translation.h"
+#include "replica/data/membership.h"
 #include "replica/data/oversized.h"
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/data/triage.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_birth.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_position.h"
 #include "replica/store/store_reader.h"
 #include "replica/store/store_replace.h"
 #include "src/base/disk.h"
+#include "src/base/log.h"
 
-/* A start may go on without a log whose directory is gone. */
+/* A start may go on without its log (store_log_place.h). */
 static int open_reader(struct store_reader *reader, struct store_files *files,
 		       const struct config *config, struct error *ret_error)
 {
+	const bool is_standalone = !config_is_ensemble(config);
 	int error = store_reader_open(reader, files, ret_error);
+	zxid_t tree_zxid = reader->tree.head.zxid;
 
-	if (!error || !reader->has_bad_log || disk_exists(reader->dir.log))
+	if (!error || !reader->has_bad_log)
 		return error;
-	error = store_log_place_check_loss(&reader->dir, reader->tree.head.zxid,
-					   !config_is_ensemble(config), ret_error);
-	if (error)
+	if (store_log_place_is_missing(&reader->dir, &reader->state, tree_zxid, is_standalone))
+		log_warn("store",
+			 "%s lacks the log: mount or correct dataLogDir. Without it, this server "
+			 "has no vote until it has synchronized with a leader",
+			 reader->dir.log);
+	else if (disk_exists(reader->dir.log))
 		return error;
+	else if (store_log_place_check_loss(&reader->dir, &reader->state, tree_zxid, is_standalone,
+					    ret_error) < 0)
+		return -EBADMSG;
 	store_reader_close(reader);
 	files->skips_log = true;
 	return store_reader_open(reader, files, ret_error);
@@ -58,6 +69,17 @@ static int load(struct store_reader *reader, const struct config *config,
 	return recovery_check_state(ret_state, config, ret_error);
 }
 
+static void warn_if_moved(const struct store_reader *reader, const struct config *config)
+{
+	struct standing_traits traits = standing_traits(store_state_standing(&reader->state));
+
+	if (config_is_ensemble(config) &&
+	    (traits.may_be_old ||
+	     (traits.is_confirmed && (store_birth_shows_copy(&reader->dir) ||
+				      store_position_of_copy(&reader->dir, &reader->state) != 0))))
+		membership_warn_of_move(config);
+}
+
 static int check_own(const struct config *config, struct store_files *files, bool is_running,
 		     struct store_state *ret_state, struct error *ret_error)
 {
@@ -69,6 +91,8 @@ static int check_own(const struct config *config, struct store_files *files, boo
 	error = open_reader(&reader, files, config, ret_error);
 	if (!error)
 		error = store_state_check_myid(&reader.dir, &reader.state, myid, ret_error);
+	if (!error)
+		warn_if_moved(&reader, config);
 	if (!error && !is_running)
 		error = store_reader_check_like_start(&reader, TRANSLATION_HISTORY_SIZE_MAX,
 						      ret_error);
@@ -95,6 +119,8 @@ int rehearsal_run(const struct config *config, struct buf *notes, struct error *
 
 	if (!error)
 		error = store_dir_check_format(config->data_log_dir, ret_error);
+	if (!error && !is_replaced)
+		error = membership_check(config, ret_error);
 	if (!error && !is_replaced && disk_exists_in(data, "state.db"))
 		error = check_own(config, &files, is_running, &state, ret_error);
 	else if (!error && !is_replaced && !is_running && disk_exists(data))

@@ -319,6 +319,12 @@ static void say_where_log_was(const struct driver *driver)
 			 "%s had no log, and gets a new one: nothing is lost, as the last "
 			 "transaction, 0x%" PRIx64 ", is in %s",
 			 driver->log_path, zxid, driver->data_path);
+	else if (state->log_place == STORE_LOG_MISSING)
+		log_warn("store",
+			 "%s lacks the log, with everything that was written after zxid 0x%" PRIx64
+			 ": this server has no vote until it has synchronized with a leader. If "
+			 "the log still exists, mount or correct dataLogDir, and restart",
+			 driver->log_path, zxid);
 	else if (state->log_place == STORE_LOG_LOST)
 		log_warn("store",
 			 "%s is missing, with everything that was written after zxid 0x%" PRIx64

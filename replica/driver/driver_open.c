@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/data/membership.h"
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/data/triage.h"
@@ -128,6 +129,8 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	ret_error->text[0] = '\0'; /* the readers of Apache's files look whether it is set */
 	error = store_replace_resume(driver->config->data_dir, driver->config->data_log_dir,
 				     ret_error);
+	if (error == 0)
+		error = membership_check(driver->config, ret_error);
 	if (error < 0)
 		return error;
 	error = look_at_apache_data(driver, ret_error);
@@ -139,6 +142,9 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	uv_update_time(&driver->loop->uv);
 	if (error < 0)
 		return explain(driver, error, ret_error);
+	if (standing_traits(store_state(driver->store)->standing).may_be_old &&
+	    config_is_ensemble(driver->config))
+		membership_warn_of_move(driver->config);
 	replica_set_metrics(driver->replica, driver->metrics);
 	driver_follow_log_level(driver);
 	driver->disk->written = store_state(driver->store)->tree_zxid;

@@ -65,6 +65,24 @@ static const struct rights by_standing[] = {
 			 .overwrite = RIGHTS_OVERWRITTEN_FREELY,
 			 .needs_snapshot = true,
 			 .group = RIGHTS_GROUP_DAMAGED},
+
+	/*
+	 * An old copy may lack writes that this server has acknowledged, like an empty disk. What
+	 * it does have is a member's history, which needs no snapshot.
+	 */
+	[ZAB_MOVED] = {.vote = RIGHTS_VOTES_IN_FORMATION,
+		       .count = RIGHTS_COUNTS_IN_FORMATION,
+		       .serve = RIGHTS_SERVES_READ_ONLY,
+		       .group = RIGHTS_GROUP_MOVED},
+
+	/* Its missing log may hold the last copy of a write, as damaged files may. */
+	[ZAB_LOGLESS] = {.vote = RIGHTS_NEVER_VOTES,
+			 .count = RIGHTS_NEVER_COUNTS,
+			 .serve = RIGHTS_NEVER_SERVES,
+			 .send = RIGHTS_NEVER_SENDS,
+			 .overwrite = RIGHTS_OVERWRITTEN_FREELY,
+			 .needs_snapshot = true,
+			 .group = RIGHTS_GROUP_LOGLESS},
 };
 
 static const struct {
@@ -128,6 +146,8 @@ static const struct rights_words words[] = {
 	[RIGHTS_GROUP_VOTING] = {ENSEMBLE_LOOKING, NULL, NULL},
 	[RIGHTS_GROUP_EMPTY] = {ENSEMBLE_EMPTY, "Empty, without a vote", NULL},
 	[RIGHTS_GROUP_UNCONFIRMED] = {ENSEMBLE_UNCONFIRMED, "With data but without a vote", NULL},
+	[RIGHTS_GROUP_MOVED] = {ENSEMBLE_UNCONFIRMED, "Copied or moved, without a vote", NULL},
+	[RIGHTS_GROUP_LOGLESS] = {ENSEMBLE_UNCONFIRMED, "Log missing", "lacks its log"},
 	[RIGHTS_GROUP_DAMAGED] = {ENSEMBLE_DAMAGED, "Damaged", "has damaged data"},
 	[RIGHTS_GROUP_FOREIGN] = {ENSEMBLE_FOREIGN, "With another history", "has another history"},
 };

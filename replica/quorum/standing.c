@@ -2,6 +2,7 @@
 
 static const struct standing_traits traits[] = {
 	[ZAB_MEMBER] = {.is_confirmed = true,
+			.is_members = true,
 			.is_of_ensemble = true,
 			.keeps_id = true,
 			.is_expendable = true},
@@ -10,6 +11,15 @@ static const struct standing_traits traits[] = {
 	[ZAB_FORMING] = {.is_alone = true, .is_of_ensemble = true, .keeps_id = true},
 	[ZAB_COPY] = {.may_lack_writes = true},
 	[ZAB_DAMAGED] = {.is_given_up = true, .keeps_id = true, .is_expendable = true},
+	[ZAB_MOVED] = {.is_members = true,
+		       .may_be_old = true,
+		       .is_of_ensemble = true,
+		       .keeps_id = true,
+		       .is_expendable = true},
+	[ZAB_LOGLESS] = {.is_members = true,
+			 .lacks_log = true,
+			 .keeps_id = true,
+			 .is_expendable = true},
 };
 
 _Static_assert(sizeof(traits) / sizeof(traits[0]) == STANDING_COUNT, "each standing has a row");

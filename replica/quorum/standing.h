@@ -11,7 +11,7 @@
  * A server that follows becomes a MEMBER with the durable step behind NEWLEADER; one that was
  * ALONE or FORMING before the first transaction of a DIFF, as the leader has its history. One that
  * leads takes a step when all voters have promised its epoch (an empty one that was told
- * to begin: a quorum of them): EMPTY and COPY become MEMBER then, ALONE becomes FORMING,
+ * to begin: a quorum of them): EMPTY, COPY and MOVED become MEMBER then, ALONE becomes FORMING,
  * and MEMBER when a quorum has acknowledged NEWLEADER, before anything is served.
  *
  * The values are stored (replica/store/store_state.c): they keep their meaning for ever.
@@ -47,18 +47,32 @@ enum zab_standing {
 	 * not wait for it (zab/suspect.h).
 	 */
 	ZAB_DAMAGED = 5,
+	/*
+	 * A member's directory was copied (store/store_birth.h). It was either moved, or is an old
+	 * copy that lacks promises and acknowledged writes. Its history is the ensemble's as far as
+	 * it goes, so a leader can continue it.
+	 */
+	ZAB_MOVED = 6,
+	/*
+	 * A member has its tree, but not the log that continues it (store/store_log_place.h). That
+	 * log may return, so no ensemble is formed without it.
+	 */
+	ZAB_LOGLESS = 7,
 };
-enum { STANDING_COUNT = ZAB_DAMAGED + 1 };
+enum { STANDING_COUNT = ZAB_LOGLESS + 1 };
 
 /* What is known of data with some standing. */
 struct standing_traits {
 	bool is_confirmed;    /* It was synchronized with a leader, or has led a quorum. */
+	bool is_members;      /* It is what a member has stored, or a part of that. */
+	bool may_be_old;      /* It is all that a member had stored, but maybe not at its end. */
 	bool is_of_ensemble;  /* Its log, epochs and voter sets are those of an ensemble. */
 	bool keeps_id;        /* Its ensemble ID is binding (quorum/identity.h). */
 	bool is_alone;        /* It was written without an ensemble, and no quorum has it. */
 	bool is_expendable;   /* If it is damaged, the server may set it aside. */
 	bool is_blank;        /* Nothing on the disk is a history. */
 	bool may_lack_writes; /* It is not known where the history ended, or whose it is. */
+	bool lacks_log;       /* The log is missing, and may return. */
 	bool is_given_up;     /* The tree and the log were set aside, and the epochs remain. */
 };
 

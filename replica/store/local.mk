@@ -7,6 +7,7 @@ replica_store_libstore_a_SOURCES = \
 	%D%/privacy.c %D%/privacy.h \
 	%D%/store.c %D%/store.h \
 	%D%/store_backup.c %D%/store_backup.h \
+	%D%/store_birth.c %D%/store_birth.h \
 	%D%/store_chore.c %D%/store_chore.h \
 	%D%/store_commit.c \
 	%D%/store_convert.c %D%/store_convert.h \

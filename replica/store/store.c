@@ -8,6 +8,7 @@
 
 #include "replica/sqlite/store_probe.h"
 #include "replica/sqlite/store_resync.h"
+#include "replica/store/store_birth.h"
 #include "replica/store/store_convert.h"
 #include "replica/store/store_log_place.h"
 #include "replica/store/store_quarantine.h"
@@ -63,6 +64,25 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 	if (!error)
 		error = store_state_make(&store->dir, &state, ret_error);
 	free(tree);
+	return error;
+}
+
+/* The standing of a copy is stored before the evidence is replaced. */
+static int open_state(struct store *store, struct error *ret_error)
+{
+	bool is_copy = !store->is_standalone && store_birth_shows_copy(&store->dir);
+	int error = store_state_open(&store->state_db, &store->dir, ret_error);
+	struct store_state_row row = store->state_db.row;
+
+	if (error || store->is_standalone)
+		return error;
+	if (store_state_standing(&row) == ZAB_MEMBER &&
+	    (is_copy || store_position_of_copy(&store->dir, &row) != 0)) {
+		row.standing = ZAB_MOVED;
+		error = store_state_write(&store->state_db, &row, ret_error);
+	}
+	if (!error)
+		store_birth_renew(&store->dir);
 	return error;
 }
 
@@ -127,7 +147,7 @@ static int open_files(struct store *store, const struct store_options *options,
 	if (store->dir.is_new)
 		error = create(store, options->myid, ret_error);
 	if (!error)
-		error = store_state_open(&store->state_db, &store->dir, ret_error);
+		error = open_state(store, ret_error);
 	if (!error)
 		error = store_state_check_myid(&store->dir, &store->state_db.row, options->myid,
 					       ret_error);
@@ -624,8 +644,10 @@ static void note_close(struct store *store)
 		(void)store_state_write(&store->state_db, &row, &why);
 	else
 		(void)store_state_checkpoint(&store->state_db, &why);
-	if (store->state_db.row.log_ends)
+	if (row.standing != ZAB_LOGLESS && store->state_db.row.log_ends)
 		(void)store_position_remove(&store->dir, &why);
+	if (!store->is_standalone)
+		store_birth_renew(&store->dir);
 }
 
 void store_close(struct store *store)

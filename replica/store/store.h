@@ -50,7 +50,7 @@
  *  2. tree <= logged; a segment is unlinked only when its successor begins at or below tree + 1
  *  3. after failed() nothing is reported any more, and nothing more is written
  *  4. what was reported durable is there after any crash, or the next open or load is refused;
- *     or it is a member's whose log is gone, which opens as a ZAB_COPY (store_log_place.h)
+ *     or it is a member's whose log is gone, which opens as ZAB_LOGLESS (store_log_place.h)
  *  5. what store_load gave is as durable, also if the last process ended with a failed sync
  *     (replica/sqlite/store_resync.h)
  *
@@ -141,7 +141,8 @@ enum store_log_place {
 	STORE_LOG_IN_PLACE,
 	STORE_LOG_MOVED,      /* it was with the data, and is in its own directory now */
 	STORE_LOG_NOT_NEEDED, /* nowhere, but the tree has all that was in it */
-	STORE_LOG_LOST,       /* nowhere, with all that the tree has not */
+	STORE_LOG_MISSING,    /* nowhere, so the member waits for it or for a leader */
+	STORE_LOG_LOST,       /* nowhere, and the operator has given it up */
 };
 
 /* What is durable, as far as store_poll has told. */
@@ -164,6 +165,7 @@ struct store_state {
 	 * installed generation ZAB_MEMBER. A standalone's first transaction makes its store
 	 * ZAB_ALONE, before it is durable; only to load it changes nothing, but FORMING to ALONE,
 	 * and EMPTY if there is a part of a history, which it applies.
+	 * A member's store opens as ZAB_MOVED if it is a copy, and as ZAB_LOGLESS without its log.
 	 * What a zkfsd wrote that kept no standing: nothing is EMPTY, without a myid or an epoch
 	 * ALONE, and the rest MEMBER.
 	 */

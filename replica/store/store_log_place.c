@@ -1,7 +1,9 @@
 #include "replica/store/store_log_place.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -323,10 +325,49 @@ static int move_log(const struct store_dir *dir, struct store_state_db *state,
 
 #define CONSENT_FILE "log-is-lost"
 
-int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bool is_standalone,
-			       struct error *ret_error)
+static bool ends_at_tree(const struct store_state_row *row, zxid_t tree_zxid)
 {
-	if (!is_standalone || disk_exists_in(dir->data, CONSENT_FILE))
+	return row->log_ends && row->logged_zxid == tree_zxid;
+}
+
+static bool is_needless(const struct store_state_row *row, zxid_t tree_zxid)
+{
+	return ends_at_tree(row, tree_zxid) ||
+	       (row->segment_zxid == 0 && row->logged_zxid == tree_zxid);
+}
+
+/* Segments of any generation count, because a start removes those of the others. */
+static bool may_have_segments(const struct store_dir *dir)
+{
+	DIR *stream = disk_open_dir(dir->log);
+	bool may_have = !stream && errno != ENOENT;
+	struct dirent *entry;
+
+	while (stream && !may_have && (entry = readdir(stream)))
+		may_have = fnmatch("log.*.????????????????.db*", entry->d_name, 0) == 0;
+	if (stream)
+		closedir(stream);
+	return may_have;
+}
+
+bool store_log_place_is_missing(const struct store_dir *dir, const struct store_state_row *row,
+				zxid_t tree_zxid, bool is_standalone)
+{
+	return !is_standalone && standing_traits(store_state_standing(row)).is_members &&
+	       !is_needless(row, tree_zxid) && !may_have_segments(dir);
+}
+
+/* What counts for nothing has lost nothing. */
+static bool has_data(const struct store_state_row *row)
+{
+	return !standing_traits(row->standing).is_blank &&
+	       !standing_traits(row->standing).is_given_up;
+}
+
+int store_log_place_check_loss(const struct store_dir *dir, const struct store_state_row *row,
+			       zxid_t tree_zxid, bool is_standalone, struct error *ret_error)
+{
+	if (disk_exists_in(dir->data, CONSENT_FILE) || (!is_standalone && !has_data(row)))
 		return 0;
 	if (disk_exists_in(dir->data, STORE_POSITION_FILE))
 		return error_set(ret_error, -EBADMSG,
@@ -341,21 +382,26 @@ int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bo
 			 dir->log, (uint64_t)tree_zxid, dir->data);
 }
 
-/* state.db first: a directory without the segments that it names would be damaged. */
-static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
-		      bool is_copy, struct error *ret_error)
+static struct store_state_row without_log(const struct store_state_row *stored, zxid_t tree_zxid)
 {
-	struct store_state_row row = state->row;
-	int error;
+	struct store_state_row row = *stored;
 
 	row.base_zxid = tree_zxid;
 	row.segment_zxid = 0;
 	row.logged_zxid = tree_zxid;
 	row.truncate_zxid = STORE_TRUNCATE_NONE;
 	row.log_ends = 1;
-	/* What counts for nothing has lost nothing. */
-	if (is_copy && !standing_traits(row.standing).is_blank &&
-	    !standing_traits(row.standing).is_given_up)
+	return row;
+}
+
+/* state.db first: a directory without the segments that it names would be damaged. */
+static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
+		      bool is_copy, struct error *ret_error)
+{
+	struct store_state_row row = without_log(&state->row, tree_zxid);
+	int error;
+
+	if (is_copy && has_data(&row))
 		row.standing = ZAB_COPY;
 	error = store_state_write(state, &row, ret_error);
 	if (!error && dir->lacks_log)
@@ -363,21 +409,26 @@ static int begin_anew(struct store_dir *dir, struct store_state_db *state, zxid_
 	return error;
 }
 
+/* The row changes only in memory. The first commit of state.db stores it, standing included. */
+static int await_log(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
+		     struct error *ret_error)
+{
+	state->row = without_log(&state->row, tree_zxid);
+	state->row.standing = ZAB_LOGLESS;
+	return dir->lacks_log ? store_dir_make_log(dir, ret_error) : 0;
+}
+
 /* Of a log that had more than the tree. */
 static int replace_lost(struct store_dir *dir, struct store_state_db *state, zxid_t tree_zxid,
-			bool is_standalone, enum store_log_place *ret_place,
-			struct error *ret_error)
+			bool is_standalone, struct error *ret_error)
 {
-	char *consent = mem_printf("%s/" CONSENT_FILE, dir->data);
-	int error = store_log_place_check_loss(dir, tree_zxid, is_standalone, ret_error);
+	int error =
+		store_log_place_check_loss(dir, &state->row, tree_zxid, is_standalone, ret_error);
 
 	if (!error)
 		error = begin_anew(dir, state, tree_zxid, true, ret_error);
-	if (!error) {
-		*ret_place = STORE_LOG_LOST;
-		(void)unlink(consent); /* most often there is none */
-	}
-	free(consent);
+	if (!error)
+		(void)unlinkat(dir->data_fd, CONSENT_FILE, 0); /* An empty member needs none. */
 	return error;
 }
 
@@ -396,11 +447,6 @@ bool store_log_place_is_gone(const struct store_dir *dir, uint32_t generation)
 	error = store_dir_list_logs(dir, generation, &first_zxids, &count, &why);
 	free(first_zxids);
 	return !error && count == 0;
-}
-
-static bool ends_at_tree(const struct store_state_row *row, zxid_t tree_zxid)
-{
-	return row->log_ends && row->logged_zxid == tree_zxid;
 }
 
 bool store_log_place_is_elsewhere(const struct store_dir *dir, const struct store_state_row *row,
@@ -441,8 +487,7 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 			 struct error *ret_error)
 {
 	const struct store_state_row *row = &state->row;
-	bool is_needless = ends_at_tree(row, tree_zxid) ||
-			   (row->segment_zxid == 0 && row->logged_zxid == tree_zxid);
+	bool is_missing;
 	int error = 0;
 
 	*ret_place = STORE_LOG_IN_PLACE;
@@ -455,11 +500,18 @@ int store_log_place_find(struct store_dir *dir, struct store_state_db *state, zx
 	unmark_move(dir);
 	if (!dir->lacks_log && (row->segment_zxid == 0 || has_segment(dir, row)))
 		return 0;
-	if (is_needless && (dir->lacks_log || store_log_place_is_gone(dir, row->generation))) {
+	if (is_needless(row, tree_zxid) &&
+	    (dir->lacks_log || store_log_place_is_gone(dir, row->generation))) {
 		*ret_place = STORE_LOG_NOT_NEEDED;
 		return begin_anew(dir, state, tree_zxid, false, ret_error);
 	}
-	if (dir->lacks_log)
-		return replace_lost(dir, state, tree_zxid, is_standalone, ret_place, ret_error);
-	return 0;
+	is_missing = store_log_place_is_missing(dir, row, tree_zxid, is_standalone);
+	if (is_missing && !disk_exists_in(dir->data, CONSENT_FILE)) {
+		*ret_place = STORE_LOG_MISSING;
+		return await_log(dir, state, tree_zxid, ret_error);
+	}
+	if (!is_missing && !dir->lacks_log)
+		return 0;
+	*ret_place = STORE_LOG_LOST;
+	return replace_lost(dir, state, tree_zxid, is_standalone, ret_error);
 }

@@ -12,8 +12,12 @@
  *
  *	its segments are with the data		the log is moved to its directory
  *	it ended at the tree's zxid		nothing is lost: it begins anew there
- *	it went on, a member's			it begins anew, and the data is a ZAB_COPY
- *	it went on, a standalone's		refused, until somebody says that it is lost
+ *	it went on, a member's			the store opens as ZAB_LOGLESS, with its tree alone
+ *	it went on, and no ensemble has it	refused
+ *	it went on, and log-is-lost exists	it begins again, and the data is a ZAB_COPY
+ *
+ * ZAB_LOGLESS leaves state.db as it is, so a restart with the log has everything. The member first
+ * writes to its store for a leader that the others have elected, and then needs that log no longer.
  *
  * A directory that is there and lacks a part of the log is left to the recovery,
  * which refuses it.
@@ -49,8 +53,11 @@ bool store_log_place_must_move(const struct store_dir *dir, const struct store_s
 int store_log_place_check_move(const struct store_dir *dir, const struct store_state_row *row,
 			       struct error *ret_error);
 
-/* 0 if a server may start without its lost log, else -EBADMSG. */
-int store_log_place_check_loss(const struct store_dir *dir, zxid_t tree_zxid, bool is_standalone,
-			       struct error *ret_error);
+/* Return whether this is a member that needs its log, and has no segment of it. */
+bool store_log_place_is_missing(const struct store_dir *dir, const struct store_state_row *row,
+				zxid_t tree_zxid, bool is_standalone);
+/* Return 0 if any other server may start without its lost log, and otherwise -EBADMSG. */
+int store_log_place_check_loss(const struct store_dir *dir, const struct store_state_row *row,
+			       zxid_t tree_zxid, bool is_standalone, struct error *ret_error);
 
 #endif

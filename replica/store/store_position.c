@@ -4,12 +4,12 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "replica/crc/crc.h"
 #include "replica/sqlite/store_wal.h"
 #include "replica/store/data_dir.h"
+#include "replica/store/store_birth.h"
 #include "src/base/disk.h"
 #include "src/base/endian.h"
 #include "src/base/log.h"
@@ -25,34 +25,6 @@ enum {
 	BIRTH_CRC_AT = BIRTH_AT + 8,
 	RECORD_SIZE = BIRTH_CRC_AT + 4,
 };
-
-/* All are 0 if the file system or the C library has no birth time. */
-struct file_times {
-	int64_t birth_ns;
-	int64_t modified_ns;
-	int64_t changed_ns;
-};
-
-#ifdef STATX_BTIME
-static int64_t ns_of(struct statx_timestamp time)
-{
-	return (int64_t)((uint64_t)time.tv_sec * 1000000000 + time.tv_nsec);
-}
-#endif
-
-static struct file_times times_of(int fd)
-{
-#ifdef STATX_BTIME
-	const unsigned wanted = STATX_BTIME | STATX_MTIME | STATX_CTIME;
-	struct statx status;
-
-	if (statx(fd, "", AT_EMPTY_PATH, wanted, &status) == 0 &&
-	    (status.stx_mask & wanted) == wanted)
-		return (struct file_times){ns_of(status.stx_btime), ns_of(status.stx_mtime),
-					   ns_of(status.stx_ctime)};
-#endif
-	return (struct file_times){0};
-}
 
 /* A CRC over data and its own CRC would not depend on that data, so the first CRC is left out. */
 static uint32_t birth_crc_of(const uint8_t record[RECORD_SIZE])
@@ -74,7 +46,7 @@ void store_position_write(struct store_position *position, const struct store_di
 
 		position->fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0644);
 		position->is_open = position->fd >= 0;
-		position->birth_ns = times_of(position->fd).birth_ns;
+		position->birth_ns = store_birth_ns(position->fd);
 		free(path);
 	}
 	for (size_t i = 0; i < FIELD_COUNT; i++)
@@ -100,16 +72,14 @@ int store_position_remove(const struct store_dir *dir, struct error *ret_error)
 	return error_of_file(ret_error, dir->log);
 }
 
-/* Without a stored birth time, a copy shows only if its mtime was set to before its birth. */
-static bool is_copied(const uint8_t record[RECORD_SIZE], struct file_times times)
+static bool is_copied(const uint8_t record[RECORD_SIZE], int fd)
 {
 	int64_t stored_ns = (int64_t)endian_get_u64(record + BIRTH_AT);
+	int64_t birth_ns = store_birth_ns(fd);
 
-	if (times.birth_ns == 0)
-		return false;
 	if (stored_ns != 0 && endian_get_u32(record + BIRTH_CRC_AT) == birth_crc_of(record))
-		return stored_ns != times.birth_ns;
-	return times.modified_ns < times.birth_ns && times.changed_ns >= times.birth_ns;
+		return birth_ns != 0 && stored_ns != birth_ns;
+	return store_birth_is_after_last_write(fd);
 }
 
 static bool read_record(const struct store_dir *dir, int64_t fields[FIELD_COUNT], bool *ret_is_copy)
@@ -120,7 +90,7 @@ static bool read_record(const struct store_dir *dir, int64_t fields[FIELD_COUNT]
 	bool is_valid = fd >= 0 && read(fd, record, sizeof(record)) >= BIRTH_AT &&
 			endian_get_u32(record + CRC_AT) == crc_add(0, record, CRC_AT);
 
-	*ret_is_copy = is_valid && is_copied(record, times_of(fd));
+	*ret_is_copy = is_valid && is_copied(record, fd);
 	if (fd >= 0)
 		(void)close(fd); /* It was only read. */
 	free(path);

@@ -15,8 +15,8 @@
  *	long birth time of this file in nanoseconds, or 0 | CRC-32 of all the longs
  *
  * A program that copies a running server may read this file later than the log, which then looks
- * shortened. The birth time tells such a copy from the original. Device and inode numbers don't:
- * they can change at a mount, and are reused. zkfsd 1.2.0 reads and writes only the first line.
+ * shortened. The birth time tells such a copy from the original (store_birth.h).
+ * zkfsd 1.2.0 reads and writes only the first line.
  */
 #define STORE_POSITION_FILE "last-logged"
 

@@ -472,6 +472,14 @@ void store_state_close(struct store_state_db *state)
 	*state = (struct store_state_db){0};
 }
 
+int64_t store_state_standing(const struct store_state_row *row)
+{
+	if (row->standing == STORE_STANDING_UNKNOWN && row->myid != STORE_MYID_NONE &&
+	    row->current_epoch > 0)
+		return ZAB_MEMBER;
+	return row->standing;
+}
+
 int store_state_check_myid(const struct store_dir *dir, const struct store_state_row *row,
 			   int64_t myid, struct error *ret_error)
 {

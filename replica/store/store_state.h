@@ -35,7 +35,8 @@ enum { STORE_TRUNCATE_NONE = -1, STORE_STANDING_UNKNOWN = -1 };
 struct store_state_db {
 	struct store_db db;
 	sqlite3_stmt *update;
-	struct store_state_row row; /* as it is on disk */
+	struct store_state_row
+		row; /* as it is on disk, except for a missing log (store_log_place.h) */
 };
 
 /* Make the file that makes the rest valid: last of all in a new store. */
@@ -74,6 +75,9 @@ int store_state_checkpoint(struct store_state_db *state, struct error *ret_error
 /* Do both. */
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
 		      struct error *ret_error);
+
+/* Return the row's standing. For a row that has none, return ZAB_MEMBER if that is what it was. */
+int64_t store_state_standing(const struct store_state_row *row);
 
 /* A standalone that joins an ensemble gets its first myid; after that another one is -EINVAL. */
 int store_state_check_myid(const struct store_dir *dir, const struct store_state_row *row,

@@ -210,9 +210,7 @@ static int check_may_give_up(struct triage *triage, const char *obstacle)
 	struct store_state_row *state = &triage->state;
 	struct error limit;
 
-	if (state->standing == STORE_STANDING_UNKNOWN && state->myid != STORE_MYID_NONE &&
-	    state->current_epoch > 0)
-		state->standing = ZAB_MEMBER;
+	state->standing = store_state_standing(state);
 	if (!obstacle && !standing_traits(state->standing).is_expendable)
 		obstacle = "the ensemble may not have this data";
 	if (!obstacle && store_quarantine_check_limit(triage->dir, &limit) < 0)

@@ -56,9 +56,12 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 
 /* ---- may they vote? ---- */
 
+/* A moved directory does not show which epoch was its ensemble's last. */
 static bool is_of_ensemble(const struct election_disk *disk)
 {
-	return standing_traits(disk->standing).is_of_ensemble;
+	struct standing_traits traits = standing_traits(disk->standing);
+
+	return traits.is_of_ensemble && !traits.may_be_old;
 }
 
 /* The last epoch of their ensemble; -1: none belongs to one. */
@@ -77,6 +80,8 @@ static int64_t last_epoch(const struct election *election)
 
 static const char *disk_obstacle(const struct election_disk *disk, int64_t epoch)
 {
+	if (standing_traits(disk->standing).may_be_old && disk->current_epoch >= epoch)
+		return "has a copied or moved directory";
 	if (!is_of_ensemble(disk) && disk->current_epoch >= epoch)
 		return "has data that does not belong to the others' ensemble";
 	if (disk->accepted_epoch < epoch)
@@ -112,6 +117,20 @@ static bool has_grown(const struct election *election, int64_t epoch)
 	return true;
 }
 
+/* A moved directory proves that there was an ensemble, whose other disks are not here. */
+static const char *find_unmoved_beside_moved(const struct election *election, int64_t *ret_sid)
+{
+	bool is_moved = standing_traits(election->disk.standing).may_be_old;
+
+	for (size_t i = 0; i < election->peer_count; i++) {
+		if (standing_traits(election->peers[i].disk.standing).may_be_old == is_moved)
+			continue;
+		*ret_sid = is_moved ? election->peers[i].sid : election->myid;
+		return "has a new disk, beside the moved directory of another voter";
+	}
+	return NULL;
+}
+
 const char *formation_obstacle(const struct election *election, int64_t *ret_sid)
 {
 	const char *obstacle = NULL;
@@ -128,9 +147,12 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 			obstacle = "can't be heard, or is not looking for a leader";
 	}
 	epoch = last_epoch(election);
-	if (obstacle || epoch < 0 || has_grown(election, epoch) ||
-	    MUTATES(election, ZAB_MUTATION_LAGGING_LEADS))
+	if (obstacle || MUTATES(election, ZAB_MUTATION_LAGGING_LEADS))
 		return obstacle;
+	if (epoch < 0)
+		return find_unmoved_beside_moved(election, ret_sid);
+	if (has_grown(election, epoch))
+		return NULL;
 	for (size_t i = 0; i < election->peer_count && !obstacle; i++) {
 		*ret_sid = election->peers[i].sid;
 		obstacle = disk_obstacle(&election->peers[i].disk, epoch);

@@ -5,10 +5,11 @@
 
 /*
  * When servers without a vote (quorum/rights.h) may vote: all voters are there, each
- * heard in this election and LOOKING, none is ZAB_DAMAGED, and either
+ * heard in this election and LOOKING, none is ZAB_DAMAGED or ZAB_LOGLESS, and either
  *
  *  - none of them belongs to an ensemble: new servers, a standalone's data and
  *    servers that have none, copies of a backup; or
+ *  - all of them are ZAB_MOVED, so the whole ensemble has moved; or
  *  - the server lines have grown by empty servers, and a majority of the former voters is
  *    there with its data (quorum/voter_set.h); or
  *  - the formation of epoch E was interrupted. E is the highest currentEpoch of those that

@@ -49,8 +49,7 @@ static const struct {
 	 "the quorum ports of the others."},
 	{ENSEMBLE_UNCONFIRMED, "has data but no vote", "have data but no vote",
 	 "Copied, restored or standalone data needs a leader, or all voters, before it gives a "
-	 "vote. "
-	 "The server's log says what it waits for."},
+	 "vote. Data without its log needs a leader. The server's log says what it waits for."},
 	{ENSEMBLE_LOOKING, "is running but has not joined the leader",
 	 "are running but have not joined the leader",
 	 "Check that the leader's quorum port and the election ports can be reached from there, "

@@ -17,7 +17,7 @@ static bool do_all_wait(const struct zab *zab, struct learner **ret_sound)
 		struct learner *voter = leader_find_server(zab, peer->sid);
 
 		if (!voter || !voter->awaits_snapshot ||
-		    standing_traits(peer->disk.standing).is_given_up)
+		    rights_of(peer->disk.standing, 0).vote == RIGHTS_NEVER_VOTES)
 			return false;
 		if (voter->last_zxid > (sound ? sound->last_zxid : 0))
 			sound = voter;

@@ -33,6 +33,10 @@ void zab_set_mutation(struct zab *zab, enum zab_mutation mutation)
 		weaken_election(zab);
 	if (mutation == ZAB_MUTATION_DAMAGED_IS_MEMBER && zab_traits(zab).is_given_up)
 		zab->durable.standing = ZAB_MEMBER;
+	if (mutation == ZAB_MUTATION_OLD_COPY_VOTES && zab_traits(zab).may_be_old)
+		zab->durable.standing = ZAB_MEMBER;
+	if (mutation == ZAB_MUTATION_LOGLESS_FORM && zab_traits(zab).lacks_log)
+		zab->durable.standing = ZAB_COPY;
 	if (mutation == ZAB_MUTATION_TORN_VOTES_AT_ONCE)
 		zab->has_torn_log = false;
 }

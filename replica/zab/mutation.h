@@ -55,6 +55,8 @@ enum zab_mutation {
 	ZAB_MUTATION_DAMAGED_FORM,         /* damaged members form an ensemble, as copies do */
 	ZAB_MUTATION_DAMAGED_IS_MEMBER,    /* a damaged member votes with what it has left */
 	ZAB_MUTATION_TORN_VOTES_AT_ONCE,   /* a member that has dropped a commit does not wait */
+	ZAB_MUTATION_OLD_COPY_VOTES,       /* a copied directory counts as a member's */
+	ZAB_MUTATION_LOGLESS_FORM,         /* members without their logs form an ensemble */
 	ZAB_MUTATION_COUNT,
 };
 

@@ -90,7 +90,8 @@ static void list(struct buf *text, const char *title, const struct zab_voters *v
 
 static void list_those_without_vote(struct buf *text, const struct census *census)
 {
-	static const enum rights_group groups[] = {RIGHTS_GROUP_DAMAGED, RIGHTS_GROUP_EMPTY,
+	static const enum rights_group groups[] = {RIGHTS_GROUP_DAMAGED,     RIGHTS_GROUP_LOGLESS,
+						   RIGHTS_GROUP_MOVED,       RIGHTS_GROUP_EMPTY,
 						   RIGHTS_GROUP_UNCONFIRMED, RIGHTS_GROUP_FOREIGN};
 
 	for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++)
@@ -139,13 +140,14 @@ static const struct voter_set *find_unmet_voters(const struct zab *zab)
 	return voter_sets_find_unmet(&zab->storing.voter_sets, could_vote_for_me, &zab->election);
 }
 
-/* A former voter, a copy, another history, or files that were given up may have later writes. */
+/* A former voter, a copy, another history, or missing or damaged files may have later writes. */
 static bool has_only_known_data(const struct zab *zab, const struct census *census)
 {
-	return !find_unmet_voters(zab) && !zab_traits(zab).is_given_up &&
-	       census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 &&
-	       census->by_group[RIGHTS_GROUP_UNCONFIRMED].count == 0 &&
-	       census->by_group[RIGHTS_GROUP_FOREIGN].count == 0;
+	for (size_t i = 0; i < RIGHTS_GROUP_COUNT; i++)
+		if (i != RIGHTS_GROUP_VOTING && i != RIGHTS_GROUP_EMPTY &&
+		    census->by_group[i].count > 0)
+			return false;
+	return !find_unmet_voters(zab) && !zab_traits(zab).is_given_up;
 }
 
 bool zab_can_rank_data(const struct zab *zab)
@@ -283,10 +285,41 @@ static void explain_other_voters(const struct zab *zab, const struct census *cen
 	}
 }
 
+static bool lacks_quorum_for(const struct zab *zab, const struct census *census,
+			     enum rights_group group)
+{
+	return census->by_group[group].count > 0 &&
+	       !zab_is_quorum(zab, &census->by_group[RIGHTS_GROUP_VOTING]);
+}
+
+static void explain_missing_logs(const struct zab *zab, const struct census *census,
+				 struct buf *text)
+{
+	if (!lacks_quorum_for(zab, census, RIGHTS_GROUP_LOGLESS))
+		return;
+	buf_append_text(text, "too few voters have their log to elect a leader.");
+	list_those_without_vote(text, census);
+	buf_append_text(text, " Mount or correct dataLogDir there, and restart them: no write is "
+			      "lost. If the logs are lost for good, " READ_ON_RECOVERY);
+}
+
+static void explain_moved(const struct zab *zab, const struct census *census, struct buf *text)
+{
+	if (!lacks_quorum_for(zab, census, RIGHTS_GROUP_MOVED) ||
+	    zab->election.right == ELECTION_FORMS)
+		return;
+	buf_append_text(text, "too few voters have a vote, because a copied directory may lack "
+			      "acknowledged writes.");
+	list_those_without_vote(text, census);
+	buf_append_text(
+		text, " Start all voters. If that is not enough, and such a server has not "
+		      "run elsewhere since it was copied, stop it, run \"zkfsd "
+		      "--mark-current zoo.cfg\", and start it. For an old copy, " READ_ON_RECOVERY);
+}
+
 static void explain_damage(const struct zab *zab, const struct census *census, struct buf *text)
 {
-	if (census->by_group[RIGHTS_GROUP_DAMAGED].count == 0 ||
-	    zab_is_quorum(zab, &census->by_group[RIGHTS_GROUP_VOTING]))
+	if (!lacks_quorum_for(zab, census, RIGHTS_GROUP_DAMAGED))
 		return;
 	buf_append_text(text, "too few voters have undamaged data to elect a leader.");
 	list_those_without_vote(text, census);
@@ -395,10 +428,9 @@ static void explain_empty(const struct zab *zab, const struct census *census, st
 static void find_reason(const struct zab *zab, struct buf *text)
 {
 	static void (*const reasons[])(const struct zab *, const struct census *, struct buf *) = {
-		explain_changed_lines, explain_other_voters,
-		explain_damage,        explain_data_without_vote,
-		explain_initialize,    explain_too_few_members,
-		explain_empty,
+		explain_changed_lines, explain_other_voters,    explain_missing_logs,
+		explain_moved,         explain_damage,          explain_data_without_vote,
+		explain_initialize,    explain_too_few_members, explain_empty,
 	};
 	struct census census;
 

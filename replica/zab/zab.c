@@ -85,7 +85,7 @@ struct zab *zab_new(const struct zab_config *config, const struct zab_durable *d
 	zab->delivered = durable->committed_zxid;
 	zab_read_marks(zab, durable->marks);
 	zab->durable.first_digest = durable->tree_digest;
-	if (durable->is_tree_wrong && zab_traits(zab).is_confirmed)
+	if (durable->is_tree_wrong && (zab_traits(zab).is_confirmed || zab_traits(zab).may_be_old))
 		zab->suspect = SUSPECT_DRAINING;
 	history_init(&zab->history, durable->tree_zxid);
 	history_init(&zab->storing.staged, 0);

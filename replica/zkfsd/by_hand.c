@@ -13,6 +13,7 @@
 #include "replica/config/configuration.h"
 #include "replica/data/backup_at.h"
 #include "replica/data/export.h"
+#include "replica/data/membership.h"
 #include "replica/data/restore.h"
 #include "replica/data/restore_source.h"
 #include "replica/data/salvage.h"
@@ -460,6 +461,24 @@ static int downgrade(const struct config *config, const struct arguments *argume
 		     struct error *ret_error)
 {
 	return downgrade_dirs(config->data_dir, config->data_log_dir, ret_error);
+}
+
+static int mark_current(const struct config *config, const struct arguments *arguments,
+			struct error *ret_error)
+{
+	bool was_moved;
+	int error = membership_mark_current(config, &was_moved, ret_error);
+
+	if (!error)
+		printf("%s: %s\n", config->data_dir,
+		       was_moved ? "marked as current; this server votes at its next start"
+				 : "already current");
+	return store_advise(error, ret_error);
+}
+
+int by_hand_mark_current(const char *config_file)
+{
+	return run(mark_current, (struct arguments){0}, config_file);
 }
 
 int by_hand_downgrade(const char *name)

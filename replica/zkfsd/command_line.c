@@ -25,6 +25,7 @@ const char command_line_usage[] =
 	"       zkfsd --backup DIR [--at WHEN] zoo.cfg\n"
 	"       zkfsd --import DIR | --export DIR | --salvage DIR zoo.cfg\n"
 	"       zkfsd --restore SOURCE | --recover [--epoch N] zoo.cfg\n"
+	"       zkfsd --mark-current zoo.cfg\n"
 	"       zkfsd --verify SOURCE\n"
 	"       zkfsd --salvage DIR SOURCE\n"
 	"       zkfsd --downgrade zoo.cfg | DIR\n"
@@ -61,6 +62,8 @@ const char command_line_usage[] =
 	"  --recover            continue from this stopped server's data after a quorum\n"
 	"                       of disks is lost; acknowledged writes may be missing\n"
 	"  --epoch N            with --restore or --recover: continue from epoch N or later\n"
+	"  --mark-current       declare that a stopped member's moved directory has all\n"
+	"                       of its writes, so that it votes at once\n"
 	"  --import DIR         convert the Apache ZooKeeper data in DIR/version-2\n"
 	"  --export DIR         write the data to DIR/version-2 for Apache ZooKeeper\n"
 	"  --downgrade          convert a stopped server's data, or the data directory or\n"
@@ -98,6 +101,7 @@ static const struct option known_options[] = {
 	{"salvage", required_argument, NULL, OPTION_SALVAGE},
 	{"restore", required_argument, NULL, OPTION_RESTORE},
 	{"recover", no_argument, NULL, OPTION_RECOVER},
+	{"mark-current", no_argument, NULL, OPTION_MARK_CURRENT},
 	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"at", required_argument, NULL, OPTION_AT},

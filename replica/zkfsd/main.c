@@ -450,6 +450,8 @@ static int run_by_hand(const struct command_line *options)
 	case OPTION_RESTORE:
 	case OPTION_RECOVER:
 		return by_hand_restore(options->dir, options->epoch_min, options->operands[0]);
+	case OPTION_MARK_CURRENT:
+		return by_hand_mark_current(options->operands[0]);
 	case OPTION_IMPORT:
 		return by_hand_import(options->dir, options->operands[0]);
 	case OPTION_EXPORT:

@@ -6,12 +6,6 @@
 hosts=$TEST_WORK/hosts
 hub=$TEST_NETNS-hub
 
-prereq_OVERLAY () {
-	unshare -m sh -ec 'mount -t tmpfs none "$0"; cd "$0"; mkdir upper work root
-		mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work none root' "$TEST_WORK" 2>/dev/null ||
-		{ echo "no overlay file system"; return 1; }
-}
-
 # hosts_file HOST: Debian's installer gives a host's own name a loopback address.
 hosts_file () {
 	printf '127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n'

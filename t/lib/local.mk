@@ -35,6 +35,7 @@ EXTRA_DIST += \
 	%D%/keeper-model.py \
 	%D%/keeper.py \
 	%D%/keeper.sh \
+	%D%/last-writes.sh \
 	%D%/leak.py \
 	%D%/leases.py \
 	%D%/limits.py \

@@ -357,6 +357,16 @@ prereq_ROOT () {
 	test "$(id -u)" = 0 || { echo "not root"; return 1; }
 }
 
+prereq_BIRTH_TIME () {
+	test "$(stat -c %W .)" != 0 || { echo 'the file system has no birth times'; return 1; }
+}
+
+prereq_OVERLAY () {
+	unshare -m sh -ec 'mount -t tmpfs none "$0"; cd "$0"; mkdir upper work root
+		mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work none root' "$TEST_WORK" 2>/dev/null ||
+		{ echo "no overlay file system"; return 1; }
+}
+
 prereq_APACHE () {
 	needs_program java || return 1
 	test -r /usr/share/java/zookeeper.jar || { echo "no Debian package zookeeper"; return 1; }

@@ -48,6 +48,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/scenario/failovers.c %D%/scenario/failovers.h \
 	%D%/scenario/life.c %D%/scenario/life.h \
 	%D%/scenario/misdirected.c %D%/scenario/misdirected.h \
+	%D%/scenario/moved.c %D%/scenario/moved.h \
 	%D%/scenario/operator.c %D%/scenario/operator.h \
 	%D%/scenario/past.c %D%/scenario/past.h \
 	%D%/scenario/resized.c %D%/scenario/resized.h \

@@ -1,6 +1,8 @@
 """Growing and shrinking."""
 from ..ensemble import MACHINE_COUNT
 from ..expect import wait_for
+from ..server import REFUSED
+from .restores import go_back_to
 from .step import is_ensemble, is_standalone, step
 
 
@@ -53,10 +55,16 @@ def restart_one_by_one(members):
 def shrink_to_one(life, dice):
     ensemble = life.ensemble
     ensemble.stop()
-    ensemble.members = [ensemble.newest_voter()]
+    survivor = ensemble.newest_voter()
+    model = life.model_of(survivor, survivor.verify())
+    was_only_voter = len(ensemble.voters) == 1
+    ensemble.members = [survivor]
     ensemble.is_standalone = True
-    ensemble.configure(*ensemble.members)
-    ensemble.start(dice)
+    ensemble.configure(survivor)
+    if not was_only_voter:
+        survivor.run("--check", survivor.cfg, status=REFUSED)
+    survivor.restore("--recover")
+    go_back_to(life, dice, model)
 
 
 @step(4, when=lambda life: can_reconfig(life) and len(life.ensemble.members) < MACHINE_COUNT)

@@ -176,6 +176,8 @@ static const char *mutation_name(int mutation)
 		[ZAB_MUTATION_DAMAGED_FORM] = "damaged-form",
 		[ZAB_MUTATION_DAMAGED_IS_MEMBER] = "damaged-is-member",
 		[ZAB_MUTATION_TORN_VOTES_AT_ONCE] = "torn-votes-at-once",
+		[ZAB_MUTATION_OLD_COPY_VOTES] = "old-copy-votes",
+		[ZAB_MUTATION_LOGLESS_FORM] = "logless-form",
 	};
 
 	return mutation < ZAB_MUTATION_COUNT ? names[mutation] : NULL;

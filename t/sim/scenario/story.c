@@ -7,6 +7,7 @@
 #include "t/sim/scenario/failovers.h"
 #include "t/sim/scenario/life.h"
 #include "t/sim/scenario/misdirected.h"
+#include "t/sim/scenario/moved.h"
 #include "t/sim/scenario/past.h"
 #include "t/sim/scenario/resized.h"
 #include "t/sim/scenario/severed.h"
@@ -262,6 +263,13 @@ static const struct {
 				      .voters_min = 3,
 				      .ends_there = true},
 	[SIM_STORY_TORN] = {.name = "torn", .tell = sim_damaged_tail, .voters_min = 3},
+	[SIM_STORY_OLD_COPY] = {.name = "old-copy",
+				.tell = sim_moved_old_copy,
+				.voters_min = 3,
+				.is_mixed = true,
+				.keeps_disks = true},
+	[SIM_STORY_MOVED] = {.name = "moved", .tell = sim_moved_voters, .voters_min = 3},
+	[SIM_STORY_LOGLESS] = {.name = "logless", .tell = sim_moved_logs, .voters_min = 3},
 	[SIM_STORY_FULL] = {.name = "full", .tell = tell_full, .is_mixed = true},
 	[SIM_STORY_COPIES] = {.name = "copies", .tell = sim_past_copies},
 	[SIM_STORY_SURVIVORS] = {.name = "survivors",

@@ -72,6 +72,12 @@ enum sim_story {
 	SIM_STORY_TORN,
 	/* Memory is short, and learners miss large transactions. Told only when it is asked for. */
 	SIM_STORY_FULL,
+	/* A voter returns with an old copy of its data. Told only when it is asked for. */
+	SIM_STORY_OLD_COPY,
+	/* Some or all voters move their directories. Told only when it is asked for. */
+	SIM_STORY_MOVED,
+	/* Some or all voters start without their logs. Told only when it is asked for. */
+	SIM_STORY_LOGLESS,
 	SIM_STORY_COUNT,
 };
 

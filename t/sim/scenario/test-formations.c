@@ -53,6 +53,14 @@ static void copies(struct sim_ensemble *ensemble)
 	sim_disk_copy_release(&copy);
 }
 
+static void moved_members(struct sim_ensemble *ensemble)
+{
+	life_begin(ensemble);
+	sim_ensemble_crash(ensemble);
+	for (int i = 0; i < VOTERS; i++)
+		ensemble->hosts[i]->disk.standing = ZAB_MOVED;
+}
+
 /* ---- and who ends when ---- */
 
 /* False: it has formed the ensemble before it came to that. */
@@ -127,6 +135,12 @@ static void copies_are_restored_though_one_ends(void **state)
 	form(copies);
 }
 
+static void an_ensemble_moves_though_one_ends(void **state)
+{
+	(void)state;
+	form(moved_members);
+}
+
 static bool has_observer_joined(struct sim_ensemble *ensemble)
 {
 	return ensemble->hosts[VOTERS]->disk.standing == ZAB_MEMBER;
@@ -165,6 +179,7 @@ int main(void)
 		cmocka_unit_test(new_servers_begin_though_one_ends),
 		cmocka_unit_test(an_ensemble_grows_though_one_ends),
 		cmocka_unit_test(copies_are_restored_though_one_ends),
+		cmocka_unit_test(an_ensemble_moves_though_one_ends),
 		cmocka_unit_test(an_observer_that_joins_copies_first_returns_after_a_power_cut),
 	};
 

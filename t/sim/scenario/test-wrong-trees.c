@@ -177,20 +177,32 @@ static void tell_all_flagged(struct sim_ensemble *ensemble)
 	suffer_faults(ensemble);
 }
 
-/* The damaged files may hold the only right tree, so the operator has to choose. */
-static void tell_damaged(struct sim_ensemble *ensemble)
+/* The first voter's files may hold the only right tree, so the operator has to choose. */
+static void flag_the_others(struct sim_ensemble *ensemble)
 {
-	sim_ensemble_crash(ensemble);
-	sim_host_damage(ensemble->hosts[0]);
 	restart_flagged(ensemble->hosts[1]);
 	restart_flagged(ensemble->hosts[2]);
 	sim_ensemble_start(ensemble);
 	expect(ensemble, !sim_ensemble_wait(ensemble, sim_ensemble_has_leader, WAIT_MS / 4),
-	       "a suspect serves beside a damaged voter");
+	       "a suspect serves beside a voter that lacks its data");
 	sim_ensemble_crash(ensemble);
 	for (int i = 0; i < ensemble->count; i++)
 		replica_at(ensemble, i)->is_flagged = false;
 	sim_ensemble_start(ensemble);
+}
+
+static void tell_damaged(struct sim_ensemble *ensemble)
+{
+	sim_ensemble_crash(ensemble);
+	sim_host_damage(ensemble->hosts[0]);
+	flag_the_others(ensemble);
+}
+
+static void tell_logless(struct sim_ensemble *ensemble)
+{
+	sim_ensemble_crash(ensemble);
+	sim_disk_lose_log(&ensemble->hosts[0]->disk);
+	flag_the_others(ensemble);
 }
 
 /* One of two servers is wrong, and the third has lost its disk. */
@@ -307,6 +319,11 @@ static void suspects_wait_beside_a_damaged_voter(void **state)
 	run(tell_damaged, 3, 0);
 }
 
+static void suspects_wait_beside_a_voter_without_its_log(void **state)
+{
+	run(tell_logless, 3, 0);
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
@@ -316,6 +333,7 @@ int main(int argc, char **argv)
 		cmocka_unit_test(suspects_alone_lose_nothing_and_serve),
 		cmocka_unit_test(a_dispute_waits_for_the_operator),
 		cmocka_unit_test(suspects_wait_beside_a_damaged_voter),
+		cmocka_unit_test(suspects_wait_beside_a_voter_without_its_log),
 	};
 
 	if (argc > 1)

@@ -526,6 +526,14 @@ void sim_disk_damage(struct sim_disk *disk)
 	generation_release(&disk->valid);
 }
 
+void sim_disk_lose_log(struct sim_disk *disk)
+{
+	note_loss(disk);
+	rows_drop_first(&disk->valid, disk->valid.row_count);
+	disk->valid.base = disk->valid.tree_zxid;
+	disk->standing = ZAB_LOGLESS;
+}
+
 void sim_disk_tear(struct sim_disk *disk)
 {
 	struct sim_generation *valid = &disk->valid;

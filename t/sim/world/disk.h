@@ -117,6 +117,8 @@ void sim_disk_sync(struct sim_disk *disk, size_t count);
 void sim_disk_wipe(struct sim_disk *disk);
 /* A member gives up its tree and log, as in replica/store/store_quarantine.h. Closed. */
 void sim_disk_damage(struct sim_disk *disk);
+/* A member keeps only its tree, as in replica/store/store_log_place.h. Closed. */
+void sim_disk_lose_log(struct sim_disk *disk);
 /* The last row is torn, unless the tree or the epochs were written after it. Closed. */
 void sim_disk_tear(struct sim_disk *disk);
 /* All that could tell its history from another goes: rows that the tree has, but for the last, and

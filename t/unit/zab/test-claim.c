@@ -81,7 +81,7 @@ static void what_is_no_claim_is_none(void **state)
 	assert_true(claim_read(bytes_of(buf.data, buf.size - IDENTITY_SIZE), &claim));
 	assert_int_equal(claim.identity.id, 0);
 	assert_true(claim_read(buf_bytes(&buf), &claim));
-	buf.data[7] = ZAB_DAMAGED + 1; /* a standing of a later version */
+	buf.data[7] = STANDING_COUNT; /* a standing of a later version */
 	assert_false(claim_read(buf_bytes(&buf), &untouched));
 	buf.data[7] = ZAB_COPY;
 	buf.data[3] ^= 1;

@@ -27,7 +27,7 @@ static struct server server_at(int index)
 		.conditions = conditions,
 		.rights = rights_of(standing, conditions),
 		.is_member = standing == ZAB_MEMBER,
-		.is_damaged = standing == ZAB_DAMAGED,
+		.is_damaged = standing == ZAB_DAMAGED || standing == ZAB_LOGLESS,
 		.is_alone = standing == ZAB_ALONE || standing == ZAB_FORMING,
 		.is_foreign = conditions & RIGHTS_FOREIGN,
 		.is_suspect = conditions & RIGHTS_SUSPECT,
@@ -124,7 +124,7 @@ static void what_may_be_the_only_copy_is_kept_or_saved(void **state)
 
 		if (s.is_alone || s.is_foreign)
 			expect(&s, s.rights.overwrite, RIGHTS_NEVER_OVERWRITTEN);
-		else if (!s.is_member || s.is_suspect)
+		else if ((!s.is_member && s.standing != ZAB_MOVED) || s.is_suspect)
 			expect(&s, s.rights.overwrite, RIGHTS_OVERWRITTEN_FREELY);
 		else if (s.is_disputed || s.is_contradicted || s.conditions & RIGHTS_ONCE_DISPUTED)
 			expect(&s, s.rights.overwrite, RIGHTS_OVERWRITTEN_AFTER_SAVING);
@@ -173,13 +173,19 @@ static void each_trait_belongs_to_its_standings_and_to_no_other_number(void **st
 
 		assert_int_equal(standing_is_valid(n), n != -1 && n != STANDING_COUNT);
 		assert_int_equal(traits.is_confirmed, n == ZAB_MEMBER);
-		assert_int_equal(traits.is_of_ensemble, n == ZAB_MEMBER || n == ZAB_FORMING);
-		assert_int_equal(traits.keeps_id, traits.is_of_ensemble || n == ZAB_DAMAGED);
+		assert_int_equal(traits.is_members,
+				 n == ZAB_MEMBER || n == ZAB_MOVED || n == ZAB_LOGLESS);
+		assert_int_equal(traits.may_be_old, n == ZAB_MOVED);
+		assert_int_equal(traits.is_of_ensemble,
+				 n == ZAB_MEMBER || n == ZAB_FORMING || n == ZAB_MOVED);
+		assert_int_equal(traits.keeps_id,
+				 traits.is_members || n == ZAB_FORMING || n == ZAB_DAMAGED);
 		assert_int_equal(traits.is_alone, n == ZAB_ALONE || n == ZAB_FORMING);
 		assert_int_equal(traits.is_expendable,
-				 n == ZAB_MEMBER || n == ZAB_EMPTY || n == ZAB_DAMAGED);
+				 traits.is_members || n == ZAB_EMPTY || n == ZAB_DAMAGED);
 		assert_int_equal(traits.is_blank, n == ZAB_EMPTY);
 		assert_int_equal(traits.may_lack_writes, n == ZAB_COPY);
+		assert_int_equal(traits.lacks_log, n == ZAB_LOGLESS);
 		assert_int_equal(traits.is_given_up, n == ZAB_DAMAGED);
 	}
 }
