@@ -94,6 +94,45 @@ test_expect_success APACHE 'those that came with the data of an Apache server go
 	stop_server old
 '
 
+# survives_without_key NAME: the server has /lease/child and /short/child below TTL znodes.
+survives_without_key () {
+	zk_at "$1" run <<-\END
+		assert zk.exists("/lease").ephemeralOwner == 0
+		zk.create("/lease/another")
+		zk.delete("/short/child")
+		wait_for(20, lambda: not zk.exists("/short"))
+		assert sorted(zk.get_children("/lease")) == ["another", "child"]
+		try:
+		    create_ttl("/new", 1000)
+		except Exception:
+		    pass
+		assert not zk.exists("/new")
+	END
+}
+
+# make_ttl_znodes NAME
+make_ttl_znodes () {
+	zk_at "$1" run <<-\END
+		for path, ttl_ms in ("/lease", 86400000), ("/short", 3000):
+		    create_ttl(path, ttl_ms)
+		    zk.create(path + "/child")
+	END
+}
+
+for first in zkfsd apache
+do
+	test $first = zkfsd && needs= || needs=APACHE
+	test_expect_success $needs "TTL znodes that $first wrote outlive a start without extendedTypesEnabled" '
+		start_$first keyless-$first extendedTypesEnabled=true &&
+		make_ttl_znodes keyless-$first &&
+		stop_server keyless-$first &&
+		sed -i /extendedTypesEnabled/d keyless-$first/zoo.cfg &&
+		start_zkfsd keyless-$first &&
+		survives_without_key keyless-$first &&
+		stop_server keyless-$first
+	'
+done
+
 test_expect_success 'they go from an ensemble, also when another leads' '
 	stop_server server && stop_server plain &&
 	make_ensemble 3 extendedTypesEnabled=true commitLogCount=1 &&
@@ -114,6 +153,17 @@ test_expect_success 'a server that got them by SNAP removes them once it leads' 
 	test_grep "learner 2: at .* SNAP(" 3/log &&
 	let_lead 2 &&
 	left_over_goes 2 /b &&
+	never_a_mismatch &&
+	same_trees
+'
+
+test_expect_success 'a leader without extendedTypesEnabled keeps them until they are over' '
+	make_ttl_znodes 2 &&
+	stop_member 3 &&
+	sed -i /extendedTypesEnabled/d 3/zoo.cfg &&
+	start_member zkfsd 3 &&
+	let_lead 3 &&
+	survives_without_key 3 &&
 	never_a_mismatch &&
 	same_trees &&
 	stop_ensemble

@@ -66,12 +66,6 @@ static uint64_t digest_of(const struct tree *tree)
 	return siphash(key, "", 0) | 1;
 }
 
-/* Without extendedTypesEnabled, a TTL znode looks like the ephemeral of a closed session. */
-static bool stands_for_ttl(const struct tree_session *session)
-{
-	return !session->open && (uint64_t)session->id >> 56 == 0xff;
-}
-
 /* Returns how many ephemerals that has removed. */
 static size_t expire_session(struct tree *tree, session_id_t id, zxid_t zxid)
 {
@@ -98,8 +92,7 @@ static size_t expire_sessions(struct tree *tree, zxid_t zxid)
 
 	for (const struct tree_session *at = NULL; (at = tree_next_session(tree, at));) {
 		ids = mem_grow(ids, id_count, &capacity, sizeof(*ids));
-		if (!stands_for_ttl(at))
-			ids[id_count++] = at->id;
+		ids[id_count++] = at->id;
 	}
 	for (size_t i = 0; i < id_count; i++)
 		count += expire_session(tree, ids[i], zxid);

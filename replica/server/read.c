@@ -46,7 +46,7 @@ void read_write_stat(struct read *read, const struct znode *znode)
 {
 	struct zk_stat stat;
 
-	znode_stat(znode, tree_extended_types(read->server->tree), &stat);
+	tree_stat(read->server->tree, znode, &stat);
 	if (read->hides_value)
 		stat.data_length = 0;
 	zk_stat_write(read->out, &stat);

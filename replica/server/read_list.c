@@ -142,8 +142,7 @@ static void write_first_names(struct read *read, const struct znode *znode, size
 
 static bool passes(const struct read *read, const struct znode *child, enum zk_list_filter filter)
 {
-	enum znode_kind kind = znode_kind_of(znode_stored_stat(child).ephemeral_owner,
-					     tree_extended_types(read->server->tree));
+	enum znode_kind kind = tree_kind_of(read->server->tree, child);
 
 	return filter == ZK_LIST_ALL || (kind == ZNODE_EPHEMERAL) == (filter == ZK_LIST_EPHEMERAL);
 }

@@ -186,6 +186,7 @@ static void apply_close_session(struct apply *apply, const struct txn_header *he
 		for (size_t at = 0; jute_strings_next(&close->paths, &at, &path);)
 			(void)apply_delete(apply, header->zxid,
 					   path); /* one that is gone is gone */
+	tree_claim_ephemerals(apply->tree, header->session_id);
 	while ((session = tree_find_session(apply->tree, header->session_id)) &&
 	       session->ephemerals.count > 0)
 		delete_first_ephemeral(apply, header->zxid, session);
@@ -257,8 +258,7 @@ static enum zk_code apply_operation(struct apply *apply, const struct txn_header
 static void show_stat(const struct apply *apply, const struct txn_record *record,
 		      struct apply_outcome *outcome)
 {
-	znode_stat(tree_last_written(apply->tree), tree_extended_types(apply->tree),
-		   &outcome->stat);
+	tree_stat(apply->tree, tree_last_written(apply->tree), &outcome->stat);
 	if (record->type == ZK_OP_SET_DATA)
 		outcome->stat.data_length = (int32_t)bytes_size(record->set_data.data);
 	else if (record->type != ZK_OP_SET_ACL && record->type != ZK_OP_RECONFIG)

@@ -157,6 +157,19 @@ size_t overlay_visit_children(const struct overlay *overlay, struct bytes path,
 
 /* ---- changing ---- */
 
+enum znode_kind overlay_kind_of(const struct overlay *overlay, const struct znode_stat *stat)
+{
+	session_id_t owner = stat->ephemeral_owner;
+
+	return znode_kind_of(owner, tree_owner_is_ttl(overlay->tree, owner) &&
+					    (tree_extended_types(overlay->tree) ||
+					     !session_find(overlay->tracker, owner)));
+}
+
+/*
+ * The counts need the same answer when an entry comes and when it goes, so this does not ask for
+ * the session. Without extended types, a TTL znode counts as an ephemeral of no tracked session.
+ */
 static bool is_ephemeral(const struct overlay *overlay, const struct overlay_znode *znode)
 {
 	return znode_kind_of(znode->stat.ephemeral_owner, tree_extended_types(overlay->tree)) ==

@@ -59,6 +59,9 @@ void overlay_release(struct overlay *overlay);
 bool overlay_look(const struct overlay *overlay, struct bytes path,
 		  struct overlay_znode *ret_znode);
 
+/* Like tree_kind_of, but a session that is only proposed counts too. */
+enum znode_kind overlay_kind_of(const struct overlay *overlay, const struct znode_stat *stat);
+
 /*
  * Visit the paths of the children until the visitor returns false. It must not change the overlay.
  * Return the number of znodes that were looked at, which includes deleted ones.

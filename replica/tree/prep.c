@@ -527,7 +527,7 @@ static bool is_over(const struct prep *prep, const struct znode_stat *stat, int6
 
 	if (child_count > 0)
 		return false;
-	switch (znode_kind_of(stat->ephemeral_owner, tree_extended_types(prep->tree))) {
+	switch (overlay_kind_of(&prep->overlay, stat)) {
 	case ZNODE_CONTAINER:
 		return stat->cversion > 0 || (prep->config.never_used_max_ms != 0 &&
 					      age_ms > prep->config.never_used_max_ms);

@@ -88,7 +88,7 @@ static bool has_stat(const struct prep *prep, const struct overlay_znode *znode,
 {
 	struct zk_stat stat =
 		znode_stat_for_client(&znode->stat, znode->data_size, (uint32_t)znode->child_count,
-				      tree_extended_types(prep->tree));
+				      overlay_kind_of(&prep->overlay, &znode->stat) == ZNODE_TTL);
 
 	return zk_stat_matches(&stat, expected);
 }
@@ -216,8 +216,7 @@ static enum zk_code check_vacancy(struct prep *prep, struct bytes path,
 
 	if (overlay_look(&prep->overlay, path, &existing))
 		return ZK_NODEEXISTS;
-	if (znode_kind_of(parent->stat.ephemeral_owner, tree_extended_types(prep->tree)) ==
-	    ZNODE_EPHEMERAL)
+	if (overlay_kind_of(&prep->overlay, &parent->stat) == ZNODE_EPHEMERAL)
 		return ZK_NOCHILDRENFOREPHEMERALS;
 	return ZK_OK;
 }

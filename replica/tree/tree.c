@@ -135,15 +135,10 @@ static void end_change(struct tree *tree, struct znode *znode)
 
 /* ---- linking ---- */
 
-static enum znode_kind kind_of(const struct tree *tree, const struct znode *znode)
-{
-	return znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types);
-}
-
 /* The znode is found by who is to delete it one day: its session, or the leader. */
 static void enlist(struct tree *tree, struct znode *znode)
 {
-	switch (kind_of(tree, znode)) {
+	switch (tree_kind_of(tree, znode)) {
 	case ZNODE_PERSISTENT:
 		break;
 	case ZNODE_EPHEMERAL:
@@ -159,7 +154,7 @@ static void enlist(struct tree *tree, struct znode *znode)
 
 static void delist(struct tree *tree, struct znode *znode)
 {
-	switch (kind_of(tree, znode)) {
+	switch (tree_kind_of(tree, znode)) {
 	case ZNODE_PERSISTENT:
 		break;
 	case ZNODE_EPHEMERAL:
@@ -405,6 +400,26 @@ const struct tree_mark *tree_get_mark(const struct tree *tree, size_t at)
 bool tree_extended_types(const struct tree *tree)
 {
 	return tree->extended_types;
+}
+
+bool tree_owner_is_ttl(const struct tree *tree, session_id_t owner)
+{
+	if (tree->extended_types)
+		return znode_kind_of(owner, true) == ZNODE_TTL;
+	return (owner & ~ZNODE_TTL_MS_MAX) == ZNODE_OWNER_TTL_BITS &&
+	       !tree_find_session(tree, owner);
+}
+
+enum znode_kind tree_kind_of(const struct tree *tree, const struct znode *znode)
+{
+	session_id_t owner = znode_stored_stat(znode).ephemeral_owner;
+
+	return znode_kind_of(owner, tree_owner_is_ttl(tree, owner));
+}
+
+void tree_stat(const struct tree *tree, const struct znode *znode, struct zk_stat *ret_stat)
+{
+	znode_stat(znode, tree_kind_of(tree, znode) == ZNODE_TTL, ret_stat);
 }
 
 size_t tree_znode_count(const struct tree *tree)

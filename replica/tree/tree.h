@@ -94,7 +94,16 @@ void tree_mark_digest(struct tree *tree);
 /* The oldest is at 0; NULL behind the last. */
 const struct tree_mark *tree_get_mark(const struct tree *tree, size_t at);
 
+/* Whether TTL znodes may be created. Those that exist are TTL znodes in any case. */
 bool tree_extended_types(const struct tree *tree);
+/*
+ * Whether this owner encodes a TTL. Without extended types, server 255 can have a session whose ID
+ * looks the same. The owner then means that session, as long as the tree knows it.
+ */
+bool tree_owner_is_ttl(const struct tree *tree, session_id_t owner);
+enum znode_kind tree_kind_of(const struct tree *tree, const struct znode *znode);
+/* The Stat that clients see. */
+void tree_stat(const struct tree *tree, const struct znode *znode, struct zk_stat *ret_stat);
 
 size_t tree_znode_count(const struct tree *tree);
 size_t tree_ephemeral_count(const struct tree *tree);
@@ -213,6 +222,11 @@ void tree_recount_quotas(struct tree *tree);
 /* As the owner of a znode, 0 and INT64_MIN mean a persistent znode and a container. */
 bool tree_session_id_is_valid(session_id_t id);
 void tree_open_session(struct tree *tree, session_id_t id, int32_t timeout_ms);
+/*
+ * The ID has turned out to be a session's, so znodes with that owner are its ephemerals, and have no
+ * TTL. A fuzzy snapshot can have them without the session. tree_open_session does this too.
+ */
+void tree_claim_ephemerals(struct tree *tree, session_id_t id);
 /* Ephemerals that the session has left stay. */
 void tree_close_session(struct tree *tree, session_id_t id);
 const struct tree_session *tree_find_session(const struct tree *tree, session_id_t id);

@@ -89,8 +89,8 @@ void tree_set_session_stored(struct tree *tree, session_id_t id);
 void tree_release_sessions(struct tree *tree);
 
 /* A container or TTL znode comes, or goes. */
-void tree_add_removable(struct tree *tree, const struct znode *znode);
-void tree_drop_removable(struct tree *tree, const struct znode *znode);
+void tree_add_removable(struct tree *tree, struct znode *znode);
+void tree_drop_removable(struct tree *tree, struct znode *znode);
 
 /* New data, and the Stat as it was. */
 void tree_rewrite(struct tree *tree, struct znode *znode, struct bytes path, struct bytes data);

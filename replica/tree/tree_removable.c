@@ -10,30 +10,29 @@
 
 struct removable {
 	struct map_entry entry;
-	struct list ttl_link;      /* in tree->with_ttl, unless it is a container */
-	const struct znode *znode; /* the key */
+	struct list ttl_link; /* in tree->with_ttl, unless it is a container */
+	struct znode *znode;  /* the key */
 };
 
-static struct bytes key_of(const struct znode *const *znode)
+static struct bytes key_of(struct znode *const *znode)
 {
 	return bytes_of(znode, sizeof(*znode));
 }
 
-void tree_add_removable(struct tree *tree, const struct znode *znode)
+void tree_add_removable(struct tree *tree, struct znode *znode)
 {
 	struct removable *removable = mem_zalloc(sizeof(*removable));
 
 	removable->znode = znode;
 	list_init(&removable->ttl_link);
-	if (znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types) ==
-	    ZNODE_TTL) {
+	if (tree_kind_of(tree, znode) == ZNODE_TTL) {
 		list_append(&tree->with_ttl, &removable->ttl_link);
 		tree->ttl_counts.added++;
 	}
 	map_insert(&tree->removables, &removable->entry, key_of(&removable->znode));
 }
 
-void tree_drop_removable(struct tree *tree, const struct znode *znode)
+void tree_drop_removable(struct tree *tree, struct znode *znode)
 {
 	struct map_entry *entry = map_find(&tree->removables, key_of(&znode));
 	struct removable *removable;
@@ -48,6 +47,22 @@ void tree_drop_removable(struct tree *tree, const struct znode *znode)
 		tree->next_removable = map_next(&tree->removables, entry);
 	map_remove(&tree->removables, entry);
 	free(removable);
+}
+
+void tree_claim_ephemerals(struct tree *tree, session_id_t id)
+{
+	if (tree->extended_types || !tree_owner_is_ttl(tree, id))
+		return;
+	for (struct list *link = tree->with_ttl.next; link != &tree->with_ttl;) {
+		struct znode *znode = list_item(link, struct removable, ttl_link)->znode;
+
+		link = link->next;
+		if (znode_stored_stat(znode).ephemeral_owner != id)
+			continue;
+		tree_drop_removable(tree, znode);
+		tree_session_add_ephemeral(tree, znode);
+		tree->ephemeral_count++;
+	}
 }
 
 void tree_rewind_removables(struct tree *tree)

@@ -49,8 +49,10 @@ bool tree_session_id_is_valid(session_id_t id)
 
 void tree_open_session(struct tree *tree, session_id_t id, int32_t timeout_ms)
 {
-	struct tree_session *session = find_or_add(tree, id);
+	struct tree_session *session;
 
+	tree_claim_ephemerals(tree, id);
+	session = find_or_add(tree, id);
 	if (!session->open)
 		tree->open_session_count++;
 	session->open = true;

@@ -212,7 +212,7 @@ static void check_session_has(const struct tree *tree, const struct znode *znode
 static void check_kind(const struct tree *tree, const struct znode *znode, struct bytes path,
 		       struct sums *sums)
 {
-	switch (znode_kind_of(znode_stored_stat(znode).ephemeral_owner, tree->extended_types)) {
+	switch (tree_kind_of(tree, znode)) {
 	case ZNODE_PERSISTENT:
 		break;
 	case ZNODE_EPHEMERAL:

@@ -710,14 +710,42 @@ static void test_loaded_removables_are_met_too(void **state)
 	struct tree *tree = tree_new(false);
 
 	assert_int_equal(tree_load_row(tree, &row), 0);
-	/* Without extended types it is an ephemeral. */
+	/* It is a TTL znode without extended types too. */
 	row.path = text("/t");
 	row.stat.ephemeral_owner = ZNODE_OWNER_TTL_BITS | 5;
 	assert_int_equal(tree_load_row(tree, &row), 0);
 	tree_rewind_removables(tree);
 	expect_removable(tree, "/c");
+	expect_removable(tree, "/t");
 	assert_null(tree_next_removable(tree));
-	assert_int_equal(tree_ephemeral_count(tree), 1);
+	assert_int_equal(tree_ephemeral_count(tree), 0);
+	tree_check(tree);
+	tree_free(tree);
+}
+
+/* Apache's server 255 has such IDs if it starts in the first hours after a boot. */
+static void test_a_session_whose_id_looks_like_a_ttl_keeps_its_ephemerals(void **state)
+{
+	const session_id_t id = ZNODE_OWNER_TTL_BITS | 0xea600000;
+	struct tree *tree = tree_new(false);
+	struct zk_stat stat;
+
+	assert_int_equal(create(tree, "/early", "", id, -1, 1, 1), ZK_OK);
+	assert_int_equal(create(tree, "/ttl", "", id + 1, -1, 2, 1), ZK_OK);
+	assert_int_equal(create(tree, "/orphan", "", id | INT64_C(1) << 40, -1, 3, 1), ZK_OK);
+	tree_open_session(tree, id, 1000);
+	assert_int_equal(create(tree, "/late", "", id, -1, 4, 1), ZK_OK);
+	assert_int_equal(tree_find_session(tree, id)->ephemerals.count, 2);
+	assert_int_equal(tree_ephemeral_count(tree), 3);
+	tree_stat(tree, tree_find(tree, text("/early")), &stat);
+	assert_int_equal(stat.ephemeral_owner, id);
+	tree_rewind_removables(tree);
+	expect_removable(tree, "/ttl");
+	assert_null(tree_next_removable(tree));
+	tree_close_session(tree, id);
+	tree_check(tree);
+	assert_int_equal(tree_delete(tree, text("/early"), 5), ZK_OK);
+	assert_int_equal(tree_delete(tree, text("/late"), 6), ZK_OK);
 	tree_check(tree);
 	tree_free(tree);
 }
@@ -782,6 +810,7 @@ int main(void)
 		cmocka_unit_test(test_a_subtree_walk_survives_deletions),
 		cmocka_unit_test(test_removables_are_met_once_while_others_come_and_go),
 		cmocka_unit_test(test_loaded_removables_are_met_too),
+		cmocka_unit_test(test_a_session_whose_id_looks_like_a_ttl_keeps_its_ephemerals),
 	};
 
 	return cmocka_run_group_tests_name("tree", tests, NULL, NULL);
