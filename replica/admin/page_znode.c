@@ -99,8 +99,7 @@ void page_write_acl(const struct znode *znode, size_t count_max, struct buf *htm
 
 static enum znode_kind kind_of(const struct admin_view *view, const struct znode *znode)
 {
-	return znode_kind_of(znode_stored_stat(znode).ephemeral_owner,
-			     tree_extended_types(replica_tree(view->replica)));
+	return tree_kind_of(replica_tree(view->replica), znode);
 }
 
 const char *page_znode_kind(const struct admin_view *view, const struct znode *znode)
