@@ -54,6 +54,7 @@ static int load(struct store_reader *reader, const struct config *config,
 	ret_state->current_epoch = row->current_epoch;
 	ret_state->accepted_epoch = row->accepted_epoch;
 	ret_state->base_zxid = row->base_zxid;
+	ret_state->marks = row->marks;
 	ret_state->tree_zxid = ret_state->committed_zxid = reader->tree.head.zxid;
 	ret_state->logged_zxid = tree_zxid(tree);
 	/* The takeover asks only whether it is empty. */
