@@ -41,10 +41,11 @@ test_expect_success 'the session goes on, with its ephemerals' '
 	test_grep "^held" holder.log
 '
 
-test_expect_success 'version-2 is as it was' '
-	kept server/data/version-2 >after &&
-	test_cmp before after &&
-	cp -a server/data/version-2 original
+test_expect_success 'the files in version-2 are as they were' '
+	cp -a server/data/version-2 original &&
+	rm original/log.7FFFFFFFFFFFFFFF &&
+	kept original >after &&
+	test_cmp before after
 '
 
 # begin NAME [LINE...]: a server that has the same version-2, and nothing else.

@@ -189,6 +189,53 @@ test_expect_success 'after an import that was interrupted, a start takes nothing
 	stop_zkfsd interrupted
 '
 
+# advice_in FILE PATTERN: the part of a refusal that matches.
+advice_in () {
+	grep -o "$2" "$1"
+}
+
+test_expect_success 'snapshots without a log are not imported, restored or verified' '
+	apache_data snapshot split 1 /a &&
+	apache_data log split-log 2=/b &&
+	write_zoo_cfg target &&
+	test_fails_with "has no transaction log" "$builddir/zkfsd" --import split target/zoo.cfg &&
+	for source in split split/version-2
+	do
+		test_fails_with "has no transaction log" "$builddir/zkfsd" --restore $source target/zoo.cfg &&
+		test_status 2 "$builddir/zkfsd" --verify $source 2>refusal || return 1
+	done &&
+	test ! -e target/data/zkfs-1
+'
+
+test_expect_success 'the command in that refusal supplies the log' '
+	eval "$(advice_in refusal "mkdir [^\"]*" | sed s/LOGDIR/split-log/)" &&
+	"$builddir/zkfsd" --import all target/zoo.cfg &&
+	start_zkfsd target &&
+	zk exists /b &&
+	stop_zkfsd target
+'
+
+test_expect_success 'a server whose own log is lost starts from the snapshot that it names' '
+	write_zoo_cfg logless dataLogDir="$PWD/logless/txns" &&
+	apache_data snapshot logless/data 1 /a &&
+	test_fails_with "has no transaction log" "$builddir/zkfsd" --import logless/data logless/zoo.cfg &&
+	refuses logless "has no log" &&
+	"$builddir/"$(advice_in logless/refusal "zkfsd --restore [^;]*") &&
+	start_zkfsd logless &&
+	zk exists /a &&
+	stop_zkfsd logless
+'
+
+test_expect_success 'an export is a source, even if all its transactions are in the snapshot' '
+	for name in logless target
+	do
+		"$builddir/zkfsd" --export $name.export $name/zoo.cfg &&
+		"$builddir/zkfsd" --verify $name.export &&
+		write_zoo_cfg $name.copy &&
+		"$builddir/zkfsd" --import $name.export $name.copy/zoo.cfg || return 1
+	done
+'
+
 test_expect_success TMPFS 'a disk that is too small is as full as before, and with room it is done' '
 	write_zoo_cfg small &&
 	mount -t tmpfs -o size=24m none small/data &&

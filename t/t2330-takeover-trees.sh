@@ -38,6 +38,7 @@ test_expect_success 'children with lower zxids than their parents are kept, also
 test_expect_success 'a backup named snapshot.0 is served, and counts as data' '
 	write_zoo_cfg zero &&
 	apache_data snapshot zero/data 0 /kept &&
+	: >zero/data/version-2/log.1 &&
 	"$builddir/zkfsd" --import zero/data zero/zoo.cfg &&
 	"$builddir/zkfsd" --export exported zero/zoo.cfg &&
 	rm -r zero/data/[sz]* &&
@@ -56,7 +57,7 @@ test_expect_success 'a damaged one is refused' '
 test_expect_success 'names that only Apache 3.4 allowed, and ephemerals with children, are taken' '
 	write_zoo_cfg old &&
 	apache_data snapshot old/data 9 "$(printf "/a\177")@1" /zookeeper/config@2 \
-		/ttl@3,ff00000000001000 /ttl/child@4 &&
+		/owned@3,1000 /owned/child@4 &&
 	start_zkfsd old &&
 	zk create /new &&
 	test_equal "$(printf "a\177") new zookeeper" "$(zk ls / | xargs)" &&
@@ -66,7 +67,7 @@ test_expect_success 'names that only Apache 3.4 allowed, and ephemerals with chi
 test_expect_success 'a restore removes ephemerals below ephemerals of other sessions' '
 	write_zoo_cfg nested &&
 	apache_data snapshot source 9 /outer@1,a /outer/inner@2,b /other@3,c /kept@4 &&
-	"$builddir/zkfsd" --restore source nested/zoo.cfg &&
+	"$builddir/zkfsd" --restore source/version-2/snapshot.9 nested/zoo.cfg &&
 	start_zkfsd nested &&
 	test_equal "kept zookeeper" "$(zk ls / | xargs)" &&
 	stop_zkfsd nested

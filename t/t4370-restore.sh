@@ -180,7 +180,6 @@ test_expect_success 'a snapshot file, version-2 and its parent are sources too, 
 	zkfsd --export exported 1/zoo.cfg &&
 	zkfsd --verify exported/version-2 >said &&
 	test_grep "exported/version-2: 7 znodes" said &&
-	rm -f exported/version-2/log.* &&
 	gzip -c exported/version-2/snapshot.* >file &&
 	zkfsd --verify file &&
 	restore exported 1 4 &&

@@ -168,6 +168,20 @@ bool apache_data_lacks_log(const struct apache_data *data)
 	return data->lacks_log;
 }
 
+int apache_data_require_log(const struct apache_data *data, struct error *ret_error)
+{
+	if (data->snapshot_count == 0 || data->log_count > 0)
+		return 0;
+	return error_set(
+		ret_error, -EBADMSG,
+		"%s has no transaction log, so the writes after its last snapshot would be "
+		"lost. If Apache's dataLogDir is LOGDIR, run \"mkdir -p all/version-2 && cp -pRL "
+		"%s/. "
+		"LOGDIR/version-2/. all/version-2\", and use the directory all. If "
+		"there is no log, name the snapshot: zkfsd --restore %s zoo.cfg",
+		data->log_dir, data->snapshot_dir, data->snapshots[data->snapshot_count - 1].path);
+}
+
 static bool is_newer(const char *path, const struct timespec *time)
 {
 	struct stat file;

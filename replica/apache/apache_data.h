@@ -13,7 +13,7 @@
 #include "src/zk/zxid.h"
 
 /*
- * What an Apache server left in its folders, which are only read:
+ * What an Apache server left in its folders, which this module only reads:
  *
  *	dataDir/version-2/snapshot.<zxid>[.gz|.snappy]
  *	dataDir/version-2/currentEpoch, acceptedEpoch		of a member of an ensemble
@@ -74,6 +74,12 @@ bool apache_data_has_znodes(const struct apache_data *data);
  * starts. Or the log is beside the snapshots, where the configuration doesn't look for it.
  */
 bool apache_data_lacks_log(const struct apache_data *data);
+
+/*
+ * For a folder that an operator names: -EBADMSG if it has snapshots and no log. Nothing in a
+ * snapshot tells whether more was logged elsewhere.
+ */
+int apache_data_require_log(const struct apache_data *data, struct error *ret_error);
 
 /* Looks at the epochs and the last log only; what is damaged there ends it, and is no error. */
 int apache_data_find_end(const struct apache_data *data, struct apache_end *ret_end,

@@ -49,7 +49,9 @@ static int load_history(const struct apache_data *data, bool extended_types,
 	if (!apache_data_is_there(data))
 		return error_set(ret_error, -ENOENT, "%s has no snapshot and no log",
 				 data->snapshot_dir);
-	error = apache_data_find_end(data, &end, ret_error);
+	error = apache_data_require_log(data, ret_error);
+	if (!error)
+		error = apache_data_find_end(data, &end, ret_error);
 	if (!error)
 		error = apache_data_load_tree(data, extended_types, &base, ret_error);
 	return error ? error : finish(data, &base, end.accepted_epoch, ret_source, ret_error);

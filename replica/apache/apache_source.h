@@ -21,7 +21,7 @@ struct apache_source {
  * the folder that corresponds to it below dataLogDir, or path again.
  *
  * The caller frees the tree. An error is a negative errno with a sentence: -EBADMSG if data is
- * damaged or missing, -ENOENT if the folder has no snapshot and no log.
+ * damaged or missing (a folder needs a log), -ENOENT if the folder has no snapshot and no log.
  */
 int apache_source_load(const char *path, const char *log_path, bool extended_types,
 		       struct apache_source *ret_source, struct error *ret_error);

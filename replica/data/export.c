@@ -7,15 +7,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "replica/data/recovery.h"
+#include "replica/data/takeover.h"
+#include "replica/data/takeover_fence.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store.h"
 #include "replica/store/store_quarantine.h"
 #include "replica/tree/apache_writer.h"
 #include "replica/tree/txn.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
@@ -141,6 +145,8 @@ static int write_file(const char *path, fill_fn *fill, void *data, struct error 
 		error = -errno;
 	if (close(fd) < 0 && !error)
 		error = -errno;
+	if (!error)
+		error = disk_sync_parent(path);
 	buf_release(&buf);
 	return error ? refuse_file(path, error, ret_error) : 0;
 }
@@ -166,7 +172,8 @@ static int write_snapshot(const struct export *export, const char *dir, struct e
 
 struct log_writer {
 	const struct recovery_data *data;
-	size_t at; /* the next; the header comes with the first */
+	bool has_header;
+	size_t at; /* the next transaction */
 };
 
 /*
@@ -190,16 +197,20 @@ static bool fill_log(struct buf *buf, void *data)
 {
 	struct log_writer *writer = data;
 
+	if (!writer->has_header) {
+		writer->has_header = true;
+		apache_write_log_header(buf);
+		if (tree_zxid(writer->data->tree) > 0)
+			write_anchor(buf, tree_zxid(writer->data->tree));
+		return true;
+	}
 	if (writer->at == writer->data->tail_count)
 		return false;
-	if (writer->at == 0)
-		apache_write_log_header(buf);
-	if (writer->at == 0 && tree_zxid(writer->data->tree) > 0)
-		write_anchor(buf, tree_zxid(writer->data->tree));
 	apache_write_log_entry(buf, blob_bytes(writer->data->tail[writer->at++].txn));
 	return true;
 }
 
+/* There is a log without a tail too, because an import refuses a folder that has none. */
 static int write_log(const struct export *export, const char *dir, struct error *ret_error)
 {
 	struct log_writer writer = {.data = &export->data};
@@ -207,10 +218,9 @@ static int write_log(const struct export *export, const char *dir, struct error 
 	char *path;
 	int error;
 
-	if (export->data.tail_count == 0)
-		return 0;
-	path = mem_printf("%s/log.%" PRIx64, dir,
-			  (uint64_t)(zxid > 0 ? zxid : export->data.tail[0].zxid));
+	if (zxid == 0 && export->data.tail_count > 0)
+		zxid = export->data.tail[0].zxid;
+	path = mem_printf("%s/log.%" PRIx64, dir, (uint64_t)zxid);
 	error = write_file(path, fill_log, &writer, ret_error);
 	free(path);
 	return error;
@@ -273,34 +283,105 @@ static int check_folder(const char *parent, struct error *ret_error)
 	return error;
 }
 
+static int make_private(const struct export *export, const char *folder, struct error *ret_error)
+{
+	int error = privacy_take_from_store(folder, export->config->data_dir);
+
+	if (!error)
+		error = privacy_take_from_store(folder, export->config->data_log_dir);
+	return error ? refuse_file(folder, error, ret_error) : 0;
+}
+
+static int write_files(const struct export *export, const char *folder, const char *log_folder,
+		       struct error *ret_error)
+{
+	int error = make_private(export, folder, ret_error);
+
+	if (!error)
+		error = make_private(export, log_folder, ret_error);
+	if (!error)
+		error = write_log(export, log_folder, ret_error);
+	if (!error)
+		error = write_epochs(export, folder, ret_error);
+	return error ? error : write_snapshot(export, folder, ret_error);
+}
+
 /* The folder is made under another name, and gets its own when it is whole. */
-static int write_folder(const struct export *export, const char *parent, bool has_tree,
-			bool has_log, struct error *ret_error)
+static int write_new_folder(const struct export *export, const char *parent,
+			    struct error *ret_error)
 {
 	char *path = mem_printf("%s/version-2", parent);
 	char *made = mem_printf("%s.new", path);
-	int error = data_dir_make(made);
+	int error = check_folder(parent, ret_error);
 
 	if (!error)
-		error = privacy_take_from_store(made, export->config->data_dir);
-	if (!error)
-		error = privacy_take_from_store(made, export->config->data_log_dir);
-	if (error)
-		(void)refuse_file(made, error, ret_error);
+		error = data_dir_make(made);
 	if (!error)
 		error = empty_folder(made, ret_error);
-	if (!error && has_log)
-		error = write_log(export, made, ret_error);
-	if (!error && has_tree)
-		error = write_epochs(export, made, ret_error);
-	if (!error && has_tree)
-		error = write_snapshot(export, made, ret_error);
+	if (!error)
+		error = write_files(export, made, made, ret_error);
 	if (!error)
 		error = data_dir_rename(made, path);
 	if (error && !ret_error->text[0])
 		(void)refuse_file(path, error, ret_error);
 	free(made);
 	free(path);
+	return error;
+}
+
+static bool is_apaches_file(DIR *dir, const char *name)
+{
+	struct stat status;
+
+	return strcmp(name, TAKEOVER_FENCE_NAME) != 0 &&
+	       fstatat(dirfd(dir), name, &status, AT_SYMLINK_NOFOLLOW) == 0 &&
+	       !S_ISDIR(status.st_mode);
+}
+
+/* The files stay below the folder, which may be a mount point. */
+static int move_files_aside(const char *folder, struct error *ret_error)
+{
+	DIR *dir = opendir(folder);
+	struct dirent *entry;
+	char *aside;
+	int error;
+
+	if (!dir)
+		return refuse_file(folder, -errno, ret_error);
+	aside = mem_printf("%s/before-export-XXXXXX", folder);
+	error = mkdtemp(aside) ? 0 : -errno;
+	while (!error && (entry = readdir(dir))) {
+		char *from = mem_printf("%s/%s", folder, entry->d_name);
+		char *to = mem_printf("%s/%s", aside, entry->d_name);
+
+		if (is_apaches_file(dir, entry->d_name))
+			error = data_dir_rename(from, to);
+		free(to);
+		free(from);
+	}
+	(void)rmdir(aside);  /* only if there were no files */
+	(void)closedir(dir); /* it was only read */
+	free(aside);
+	return error ? refuse_file(folder, error, ret_error) : 0;
+}
+
+static int write_own_folders(const struct export *export, struct error *ret_error)
+{
+	const struct config *config = export->config;
+	char *folder = mem_printf("%s/version-2", config->data_dir);
+	char *log_folder = mem_printf("%s/version-2", config->data_log_dir);
+	int error = takeover_begin_export(config, ret_error);
+
+	if (!error)
+		error = move_files_aside(folder, ret_error);
+	if (!error)
+		error = move_files_aside(log_folder, ret_error);
+	if (!error)
+		error = write_files(export, folder, log_folder, ret_error);
+	if (!error)
+		error = takeover_end_export(config, ret_error);
+	free(log_folder);
+	free(folder);
 	return error;
 }
 
@@ -320,23 +401,25 @@ static int check_standing(const struct export *export, struct error *ret_error)
 	return 0;
 }
 
-int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct data_summary *ret_summary, struct error *ret_error)
+bool export_is_in_place(const struct config *config, const char *dir)
 {
-	bool is_one = strcmp(data_dir, log_dir) == 0;
+	struct stat named, own;
+
+	return stat(dir, &named) == 0 && stat(config->data_dir, &own) == 0 &&
+	       named.st_dev == own.st_dev && named.st_ino == own.st_ino;
+}
+
+int export_data(const struct config *config, const char *dir, struct data_summary *ret_summary,
+		struct error *ret_error)
+{
 	struct export export;
 	int error = open_export(&export, config, ret_error);
 
 	if (!error)
 		error = check_standing(&export, ret_error);
 	if (!error)
-		error = check_folder(data_dir, ret_error);
-	if (!error && !is_one)
-		error = check_folder(log_dir, ret_error);
-	if (!error && !is_one)
-		error = write_folder(&export, log_dir, false, true, ret_error);
-	if (!error)
-		error = write_folder(&export, data_dir, true, is_one, ret_error);
+		error = export_is_in_place(config, dir) ? write_own_folders(&export, ret_error)
+							: write_new_folder(&export, dir, ret_error);
 	if (!error)
 		error = summarize(&export, ret_summary, ret_error);
 	close_export(&export);

@@ -12,11 +12,13 @@
  * the epochs of a member, and, in a log, what is not known to be committed. Nobody may serve the
  * data meanwhile.
  *
- * data_dir/version-2 and log_dir/version-2 must be empty or missing; each is there as a whole or
- * not at all, that of data_dir last.
+ * If dir is dataDir, the export replaces the outdated files in the version-2 of dataDir and
+ * dataLogDir, which move to a folder before-export-* there, and then removes the fence
+ * (takeover_fence.h). Any other dir/version-2 must be empty or missing, and appears as a whole.
  */
-int export_data(const struct config *config, const char *data_dir, const char *log_dir,
-		struct data_summary *ret_summary, struct error *ret_error);
+int export_data(const struct config *config, const char *dir, struct data_summary *ret_summary,
+		struct error *ret_error);
+bool export_is_in_place(const struct config *config, const char *dir);
 
 /* Only check that all of it can be read. This does not load the tree (data_summary.h). */
 int export_verify(const struct config *config, struct data_summary *ret_summary,

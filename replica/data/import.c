@@ -60,20 +60,34 @@ static const struct store_events store_events = {
 
 /* ---- life ---- */
 
-int import_open(struct import *import, const struct config *config, struct error *ret_error)
+static int open_in(struct import *import, const struct config *config, const char *data_dir,
+		   const char *log_dir, struct error *ret_error)
 {
 	const struct store_options options = {
-		.data_dir = config->data_dir,
-		.log_dir = config->data_log_dir,
+		.data_dir = data_dir,
+		.log_dir = log_dir,
 		.myid = config_is_ensemble(config) ? config->myid : STORE_MYID_NONE,
 	};
 
 	*import = (struct import){
 		.config = config,
+		.data_dir = data_dir,
+		.log_dir = log_dir,
 		.events = mem_zalloc(sizeof(*import->events)),
 	};
 	ASSERT(sem_init(&import->events->news, 0, 0) == 0);
 	return store_open(&options, &store_events, import->events, &import->store, ret_error);
+}
+
+int import_open(struct import *import, const struct config *config, struct error *ret_error)
+{
+	return open_in(import, config, config->data_dir, config->data_log_dir, ret_error);
+}
+
+int import_open_staged(struct import *import, const struct config *config, const char *staging,
+		       struct error *ret_error)
+{
+	return open_in(import, config, staging, staging, ret_error);
 }
 
 void import_close(struct import *import)

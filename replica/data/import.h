@@ -21,11 +21,16 @@
  */
 struct import {
 	const struct config *config;
+	const char *data_dir; /* These two are the store's. */
+	const char *log_dir;
 	struct store *store;
 	struct import_events *events;
 };
 
 int import_open(struct import *import, const struct config *config, struct error *ret_error);
+/* The same for a new store in staging, which is to replace the configuration's (store_replace.h). */
+int import_open_staged(struct import *import, const struct config *config, const char *staging,
+		       struct error *ret_error);
 int import_load(struct import *import, struct error *ret_error);
 /*
  * Durable when it returns, with end's epochs and the standing that such data has. With may_be_part

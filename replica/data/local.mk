@@ -17,6 +17,8 @@ replica_data_libdata_a_SOURCES = \
 	%D%/salvage.c %D%/salvage.h \
 	%D%/snapshot_file.c %D%/snapshot_file.h \
 	%D%/takeover.c %D%/takeover.h \
+	%D%/takeover_fence.c %D%/takeover_fence.h \
+	%D%/takeover_fork.c %D%/takeover_fork.h \
 	%D%/takeover_mark.c %D%/takeover_mark.h \
 	%D%/triage.c %D%/triage.h \
 	%D%/verify.c %D%/verify.h \

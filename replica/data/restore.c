@@ -10,6 +10,7 @@
 #include "replica/data/import.h"
 #include "replica/data/restore_source.h"
 #include "replica/data/takeover.h"
+#include "replica/data/takeover_fence.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_replace.h"
@@ -158,15 +159,12 @@ static int keep_private(const struct config *config, const char *source, const c
 }
 
 /* Takes the tree. */
-static int make_store(const struct config *config, const char *source, char *directory,
+static int make_store(const struct config *config, const char *source, const char *directory,
 		      struct tree *tree, struct restore_report *report, struct error *ret_error)
 {
-	struct config staging = *config;
 	struct import import;
-	int error;
+	int error = import_open_staged(&import, config, directory, ret_error);
 
-	staging.data_dir = staging.data_log_dir = directory;
-	error = import_open(&import, &staging, ret_error);
 	if (!error)
 		error = keep_private(config, source, directory, ret_error);
 	if (!error)
@@ -240,7 +238,7 @@ static int commit(const struct config *config, struct store_replacement *replace
 		return error;
 	data_dir_forget_bootstrap(config->data_dir);
 	/* A version-2 in dataDir is older than the new data, and must not be taken over. */
-	return takeover_note_export(config, ret_error);
+	return takeover_note_restore(config, ret_error);
 }
 
 int restore_run(const struct config *config, const struct restore_request *request,
@@ -251,6 +249,8 @@ int restore_run(const struct config *config, const struct restore_request *reque
 					ret_error);
 
 	*ret_report = (struct restore_report){0};
+	if (!error)
+		error = takeover_fence_check(config, ret_error);
 	if (!error)
 		error = prepare(config, request, &replacement, ret_report, ret_error);
 	if (!error)

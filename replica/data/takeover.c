@@ -8,10 +8,14 @@
 
 #include "replica/apache/apache_data.h"
 #include "replica/data/import.h"
+#include "replica/data/takeover_fence.h"
+#include "replica/data/takeover_fork.h"
 #include "replica/data/takeover_mark.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store.h"
+#include "replica/store/store_replace.h"
+#include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -55,7 +59,8 @@ static bool has_own_data(const struct takeover *takeover)
 
 static bool is_same(const struct takeover_mark *a, const struct takeover_mark *b)
 {
-	return a->exists == b->exists && a->is_pending == b->is_pending && a->zxid == b->zxid &&
+	return a->exists == b->exists && a->is_pending == b->is_pending &&
+	       a->is_exporting == b->is_exporting && a->zxid == b->zxid &&
 	       a->current_epoch == b->current_epoch;
 }
 
@@ -90,21 +95,46 @@ static int refuse_old(const struct takeover *takeover, struct error *ret_error)
 			 takeover->data.snapshot_dir, takeover->data.snapshot_dir);
 }
 
+/* The command that moves a folder aside in dataDir and in dataLogDir. The caller frees it. */
+static char *move_command(const struct config *config, const char *name)
+{
+	const char *data = config->data_dir;
+	const char *log = config->data_log_dir;
+
+	if (strcmp(data, log) == 0 || !disk_exists_in(log, name))
+		return mem_printf("mv %s/%s %s/%s.old", data, name, data, name);
+	return mem_printf("mv %s/%s %s/%s.old && mv %s/%s %s/%s.old", data, name, data, name, log,
+			  name, log, name);
+}
+
 static int refuse_both(const struct takeover *takeover, struct error *ret_error)
 {
-	const char *apache = takeover->data.snapshot_dir;
-	const char *dir = takeover->config->data_dir;
-	char *ours = data_dir_databases(dir);
+	const struct config *config = takeover->config;
+	char *name = mem_printf("zkfs-%d", STORE_FORMAT);
+	char *move_ours = move_command(config, name);
+	char *move_apaches = move_command(config, "version-2");
 
-	(void)error_set(
-		ret_error, -EBADMSG,
-		"Apache's server has served since: %s ends at zxid 0x%" PRIx64 ", %s at 0x%" PRIx64
-		"; to continue with Apache's data: mv %s %s.old && zkfsd --import %s %s; to "
-		"continue with zkfsd's data: mv %s %s.old",
-		apache, (uint64_t)takeover->end.zxid, ours, (uint64_t)own(takeover)->logged_zxid,
-		ours, ours, dir, takeover->config->file, apache, apache);
-	free(ours);
-	return -EBADMSG;
+	(void)error_set(ret_error, -EEXIST,
+			"Apache's server has served since: %s ends at zxid 0x%" PRIx64
+			", %s/%s at 0x%" PRIx64
+			"; to continue with Apache's data: %s && zkfsd --import %s %s; to continue "
+			"with zkfsd's data: %s",
+			takeover->data.snapshot_dir, (uint64_t)takeover->end.zxid, config->data_dir,
+			name, (uint64_t)own(takeover)->logged_zxid, move_ours, config->data_dir,
+			config->file, move_apaches);
+	free(move_apaches);
+	free(move_ours);
+	free(name);
+	return -EEXIST;
+}
+
+static int refuse_fork(const struct takeover *takeover, zxid_t zxid, struct error *ret_error)
+{
+	(void)refuse_both(takeover, ret_error); /* for its advice */
+	return error_set(ret_error, -EEXIST,
+			 "the histories differ at zxid 0x%" PRIx64
+			 ", so choose the same one on all members. %s",
+			 (uint64_t)zxid, ret_error->text);
 }
 
 /* ---- what to do ---- */
@@ -130,10 +160,34 @@ static bool is_rest(const struct takeover *takeover)
 	       !apache_data_has_changed(&takeover->data, &mark->time);
 }
 
+/* Find the end of version-2, and whether it has nothing that is newer than the mark. */
+static int compare_with_mark(struct takeover *takeover, bool *ret_is_old, struct error *ret_error)
+{
+	const struct takeover_mark *mark = &takeover->mark;
+	int error = apache_data_find_end(&takeover->data, &takeover->end, ret_error);
+
+	if (error)
+		return error;
+	takeover->now.current_epoch = takeover->end.current_epoch;
+	takeover->now.zxid = takeover->end.zxid;
+	if (is_rest(takeover)) {
+		takeover->now = *mark;
+		takeover->now.is_import = takeover->now.is_exporting = false;
+	}
+	*ret_is_old = is_rest(takeover) || is_same(mark, &takeover->now) ||
+		      (mark->is_exporting && takeover_fence_is_set(takeover->config));
+	return 0;
+}
+
 static int choose_between(struct takeover *takeover, struct error *ret_error)
 {
+	zxid_t fork_zxid;
+
 	if (!is_ensemble(takeover))
 		return refuse_both(takeover, ret_error);
+	fork_zxid = takeover_fork_find(&takeover->data, own(takeover), takeover->mark.zxid);
+	if (fork_zxid)
+		return refuse_fork(takeover, fork_zxid, ret_error);
 	/* A damaged member does not know how far it had come in its epoch. */
 	takeover->replaces = ends_above(takeover, own(takeover)->current_epoch,
 					standing_traits(own(takeover)->standing).is_given_up
@@ -223,6 +277,7 @@ static int refuse_import(const struct takeover *takeover, struct error *ret_erro
 /* The own store is read only where it matters, as that takes as long as a start. */
 static int decide(struct takeover *takeover, struct error *ret_error)
 {
+	bool is_old;
 	int error;
 
 	if (takeover->mark.is_import && takeover->had_store)
@@ -234,16 +289,10 @@ static int decide(struct takeover *takeover, struct error *ret_error)
 		return takeover->mark.is_pending && takeover->had_store
 			       ? refuse_pending(takeover, ret_error)
 			       : 0;
-	error = apache_data_find_end(&takeover->data, &takeover->end, ret_error);
+	error = compare_with_mark(takeover, &is_old, ret_error);
 	if (error)
 		return error;
-	takeover->now.current_epoch = takeover->end.current_epoch;
-	takeover->now.zxid = takeover->end.zxid;
-	if (is_rest(takeover)) {
-		takeover->now = takeover->mark;
-		takeover->now.is_import = false;
-	}
-	if (is_same(&takeover->mark, &takeover->now))
+	if (is_old)
 		return decide_on_old(takeover, ret_error);
 	if (takeover->checked)
 		return decide_on_new(takeover, ret_error);
@@ -265,7 +314,7 @@ static bool has_store(const struct config *config)
 	return exists;
 }
 
-static int look(struct takeover *takeover, const struct config *config, struct error *ret_error)
+static int open_own(struct takeover *takeover, const struct config *config, struct error *ret_error)
 {
 	int error;
 
@@ -273,9 +322,23 @@ static int look(struct takeover *takeover, const struct config *config, struct e
 	takeover->had_store = has_store(config);
 	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
 				 ret_error);
+	return error ? error : takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
+}
+
+static int look(struct takeover *takeover, const struct config *config, struct error *ret_error)
+{
+	int error = open_own(takeover, config, ret_error);
+
 	if (!error)
-		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
+		error = takeover_fence_check(config, ret_error);
 	return error ? error : decide(takeover, ret_error);
+}
+
+/* Apache's files were here at the last start. Without a version-2, its server would start empty. */
+static bool has_lost_folder(const struct takeover *takeover)
+{
+	return takeover->mark.exists && takeover->mark.zxid != TAKEOVER_MARK_NOTHING &&
+	       !disk_exists(takeover->data.snapshot_dir);
 }
 
 int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
@@ -288,7 +351,8 @@ int takeover_open(const struct config *config, struct takeover **ret_takeover, b
 		takeover_free(takeover);
 		return error;
 	}
-	*ret_is_due = takeover->plan == PLAN_TAKE;
+	*ret_is_due = takeover->plan == PLAN_TAKE || has_lost_folder(takeover) ||
+		      !takeover_fence_is_set(config);
 	*ret_takeover = takeover;
 	return 0;
 }
@@ -307,15 +371,19 @@ void takeover_free(struct takeover *takeover)
 /* A member gets what it lacks from the others. */
 static int check_log(const struct takeover *takeover, struct error *ret_error)
 {
-	const char *dir = takeover->config->data_dir;
+	const struct apache_data *data = &takeover->data;
 
-	if (is_ensemble(takeover) || takeover->is_by_hand ||
-	    !apache_data_lacks_log(&takeover->data))
+	if (is_ensemble(takeover) || !apache_data_lacks_log(data))
 		return 0;
+	(void)error_set(ret_error, -EBADMSG,
+			"%s has no log: is its disk mounted, and is dataLogDir correct?",
+			data->log_dir);
+	if (data->snapshot_count == 0)
+		return -EBADMSG;
 	return error_set(ret_error, -EBADMSG,
-			 "%s has no log: is its disk mounted, and is dataLogDir correct? To start "
-			 "from the snapshot alone: zkfsd --import %s %s",
-			 takeover->data.log_dir, dir, takeover->config->file);
+			 "%s To start from the snapshot alone: zkfsd --restore %s %s",
+			 ret_error->text, data->snapshots[data->snapshot_count - 1].path,
+			 takeover->config->file);
 }
 
 /* Until the port was taken, Apache's server may have gone on to write. */
@@ -336,7 +404,7 @@ static int look_again(struct takeover *takeover, struct error *ret_error)
 
 static int keep_private(const struct takeover *takeover, struct error *ret_error)
 {
-	const char *targets[] = {takeover->config->data_dir, takeover->config->data_log_dir};
+	const char *targets[] = {takeover->import.data_dir, takeover->import.log_dir};
 	const char *sources[] = {takeover->data.snapshot_dir, takeover->data.log_dir};
 
 	for (size_t i = 0; i < 2; i++)
@@ -357,7 +425,6 @@ static int take(struct takeover *takeover, struct error *ret_error)
 	int error;
 
 	log_info("takeover", "takes over %s", takeover->data.snapshot_dir);
-	end->accepted_epoch = number_max(end->accepted_epoch, own(takeover)->accepted_epoch);
 	/* A standalone looks at no epochs, but an ensemble that it becomes part of does. */
 	if (!is_ensemble(takeover)) {
 		end->current_epoch = number_max(end->current_epoch, zxid_epoch(end->zxid));
@@ -402,7 +469,6 @@ static int take_marked(struct takeover *takeover, struct error *ret_error)
 	int error;
 
 	pending.is_pending = true;
-	pending.is_replacing = takeover->replaces;
 	pending.is_import = takeover->is_import;
 	error = takeover_mark_write(data_dir, &pending, ret_error);
 	if (error)
@@ -416,6 +482,59 @@ static int take_marked(struct takeover *takeover, struct error *ret_error)
 	return error;
 }
 
+static int take_staged(struct takeover *takeover, const char *staging, struct error *ret_error)
+{
+	const struct config *config = takeover->config;
+	char *databases = data_dir_databases(staging);
+	int error = import_open_staged(&takeover->import, config, staging, ret_error);
+
+	if (!error && privacy_take_from_store(databases, config->data_dir) < 0)
+		error = error_of_file(ret_error, databases);
+	if (!error)
+		error = import_load(&takeover->import, ret_error);
+	if (!error)
+		error = take(takeover, ret_error);
+	import_close(&takeover->import);
+	free(databases);
+	return error;
+}
+
+/*
+ * Apache's history may have forked from ours unnoticed, so the served store is kept. After a crash
+ * there is either that store or the complete new one, and the next start compares again.
+ */
+static int take_replacing(struct takeover *takeover, struct error *ret_error)
+{
+	const struct config *config = takeover->config;
+	struct store_replacement replacement;
+	int error;
+
+	import_close(&takeover->import);
+	error = store_replace_begin(&replacement, config->data_dir, config->data_log_dir,
+				    ret_error);
+	if (!error)
+		error = take_staged(takeover, replacement.staging, ret_error);
+	if (!error)
+		error = store_replace_commit(&replacement, ret_error);
+	if (!error && replacement.data_aside)
+		log_warn("takeover", "the data that zkfsd had before is now in %s",
+			 replacement.data_aside);
+	store_replace_end(&replacement);
+	return error;
+}
+
+static int take_all(struct takeover *takeover, struct error *ret_error)
+{
+	int error = takeover->is_by_hand ? 0 : look_again(takeover, ret_error);
+
+	if (error)
+		return error;
+	takeover->end.accepted_epoch =
+		number_max(takeover->end.accepted_epoch, own(takeover)->accepted_epoch);
+	return takeover->replaces ? take_replacing(takeover, ret_error)
+				  : take_marked(takeover, ret_error);
+}
+
 static int take_accepted_epoch(struct takeover *takeover, struct error *ret_error)
 {
 	int64_t epoch = takeover->end.accepted_epoch;
@@ -423,6 +542,24 @@ static int take_accepted_epoch(struct takeover *takeover, struct error *ret_erro
 	return epoch > own(takeover)->accepted_epoch
 		       ? import_accept_epoch(&takeover->import, epoch, ret_error)
 		       : 0;
+}
+
+static int make_folder(const char *path, struct error *ret_error)
+{
+	int error = data_dir_make(path);
+
+	return error ? error_set(ret_error, error, "%s can't be created: %s", path,
+				 strerror(-error))
+		     : 0;
+}
+
+static int set_fence(const struct takeover *takeover, struct error *ret_error)
+{
+	int error = !takeover->is_import && has_lost_folder(takeover)
+			    ? make_folder(takeover->data.snapshot_dir, ret_error)
+			    : 0;
+
+	return error ? error : takeover_fence_set(takeover->config, ret_error);
 }
 
 /* Without version-2 there is nothing yet that the mark would guard against. */
@@ -461,13 +598,13 @@ int takeover_run(struct takeover *takeover, struct error *ret_error)
 {
 	int error = 0;
 
-	if (takeover->plan == PLAN_TAKE && !takeover->is_by_hand)
-		error = look_again(takeover, ret_error);
-	if (!error && takeover->plan == PLAN_TAKE)
-		error = take_marked(takeover, ret_error);
+	if (takeover->plan == PLAN_TAKE)
+		error = take_all(takeover, ret_error);
 	else if (takeover->plan == PLAN_TAKE_ACCEPTED_EPOCH)
 		error = take_accepted_epoch(takeover, ret_error);
 	end_import(takeover, error);
+	if (!error)
+		error = set_fence(takeover, ret_error);
 	return error ? error : set_mark(takeover, ret_error);
 }
 
@@ -477,6 +614,8 @@ int takeover_check(const struct config *config, const struct store_state *state,
 	struct takeover takeover = {.checked = state};
 	int error = look(&takeover, config, ret_error);
 
+	if (!error && takeover.replaces)
+		error = store_replace_check(config->data_dir, config->data_log_dir, ret_error);
 	if (!error && takeover.plan == PLAN_TAKE) {
 		error = check_log(&takeover, ret_error);
 		if (!error)
@@ -515,7 +654,7 @@ static int check_import(const struct takeover *takeover, struct error *ret_error
 	if (has_own_data(takeover) && !takeover->mark.is_pending)
 		return error_set(ret_error, -EEXIST, "%s/zkfs-%d already holds data",
 				 takeover->config->data_dir, STORE_FORMAT);
-	return 0;
+	return apache_data_require_log(&takeover->data, ret_error);
 }
 
 /* With dataDir itself, its logs may be elsewhere. */
@@ -533,6 +672,9 @@ static int open_import(struct takeover *takeover, const char *dir, struct error 
 		error = find_now(takeover, ret_error);
 	if (!error)
 		error = takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
+	takeover->replaces = takeover->mark.is_replacing;
+	if (!error)
+		error = takeover_fence_check(config, ret_error);
 	if (!error)
 		error = import_open(&takeover->import, config, ret_error);
 	if (!error)
@@ -559,10 +701,51 @@ int takeover_import(const struct config *config, const char *dir, struct error *
 	return error;
 }
 
-int takeover_note_export(const struct config *config, struct error *ret_error)
+static int mark_as_old(const struct config *config, struct error *ret_error)
 {
 	struct takeover takeover = {.config = config};
 	int error = find_now(&takeover, ret_error);
 
 	return error ? error : takeover_mark_write(config->data_dir, &takeover.now, ret_error);
+}
+
+int takeover_note_restore(const struct config *config, struct error *ret_error)
+{
+	int error = mark_as_old(config, ret_error);
+
+	return error ? error : takeover_fence_set(config, ret_error);
+}
+
+/* ---- the way back ---- */
+
+int takeover_begin_export(const struct config *config, struct error *ret_error)
+{
+	struct takeover takeover = {.now = {.exists = true, .zxid = TAKEOVER_MARK_NOTHING}};
+	bool is_old = true;
+	int error = open_own(&takeover, config, ret_error);
+
+	if (!error && apache_data_is_there(&takeover.data))
+		error = compare_with_mark(&takeover, &is_old, ret_error);
+	if (!error && !is_old)
+		error = error_set(ret_error, -EEXIST,
+				  "%s already holds data that zkfsd has not taken over",
+				  takeover.data.snapshot_dir);
+	if (!error)
+		error = make_folder(takeover.data.snapshot_dir, ret_error);
+	if (!error)
+		error = make_folder(takeover.data.log_dir, ret_error);
+	if (!error)
+		error = takeover_fence_set(config, ret_error);
+	takeover.now.is_exporting = true;
+	if (!error)
+		error = takeover_mark_write(config->data_dir, &takeover.now, ret_error);
+	apache_data_release(&takeover.data);
+	return error;
+}
+
+int takeover_end_export(const struct config *config, struct error *ret_error)
+{
+	int error = mark_as_old(config, ret_error);
+
+	return error ? error : takeover_fence_remove(config, ret_error);
 }

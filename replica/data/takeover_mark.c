@@ -17,6 +17,7 @@
 #define PENDING   "takeover=pending\n"
 #define REPLACING "takeover=replacing\n"
 #define IMPORTING "takeover=importing\n"
+#define EXPORTING "export=pending\n"
 
 static const char text[] =
 	"# zkfsd serves from this directory. What Apache's server left in version-2 is "
@@ -47,6 +48,8 @@ static bool parse(FILE *file, struct takeover_mark *mark)
 			mark->is_pending = mark->is_replacing = true;
 		if (strcmp(line, IMPORTING) == 0)
 			mark->is_pending = mark->is_import = true;
+		if (strcmp(line, EXPORTING) == 0)
+			mark->is_exporting = true;
 		if (strcmp(line, "zxid=none\n") == 0) {
 			mark->zxid = TAKEOVER_MARK_NOTHING;
 			found++;
@@ -86,8 +89,8 @@ static const char *pending_text(const struct takeover_mark *mark)
 {
 	if (mark->is_import)
 		return IMPORTING;
-	if (mark->is_replacing)
-		return REPLACING;
+	if (mark->is_exporting)
+		return EXPORTING;
 	return mark->is_pending ? PENDING : "";
 }
 

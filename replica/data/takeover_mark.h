@@ -11,8 +11,9 @@
 struct takeover_mark {
 	bool exists;
 	bool is_pending;       /* a takeover has begun, and zkfs-1 may hold part of its result */
-	bool is_replacing;     /* in the place of other data of ours, which was served */
+	bool is_replacing;     /* of served data, in place; only 1.3.0 and earlier write it */
 	bool is_import;        /* by hand, of another folder than this one's version-2 */
+	bool is_exporting;     /* an export has begun to replace the files in version-2 */
 	int64_t current_epoch; /* of version-2 at that time */
 	zxid_t zxid;           /* TAKEOVER_MARK_NOTHING: there was none */
 	struct timespec time;  /* of the file that was read */

@@ -132,6 +132,13 @@ static int check_movable(const char *directory, struct error *ret_error)
 	return error;
 }
 
+int store_replace_check(const char *data_dir, const char *log_dir, struct error *ret_error)
+{
+	int error = check_movable(data_dir, ret_error);
+
+	return error ? error : check_movable(log_dir, ret_error);
+}
+
 /* ---- the decision ---- */
 
 static char *decision_file(const struct store_replacement *replacement)
@@ -264,9 +271,7 @@ int store_replace_begin(struct store_replacement *replacement, const char *data_
 	init(replacement, data_dir, log_dir);
 	error = take_staging(replacement, ret_error);
 	if (!error)
-		error = check_movable(data_dir, ret_error);
-	if (!error)
-		error = check_movable(log_dir, ret_error);
+		error = store_replace_check(data_dir, log_dir, ret_error);
 	if (!error)
 		error = give_to_owner_of(data_dir, replacement->staging, ret_error);
 	return error ? error : store_dir_open(&replacement->old, &options, ret_error);

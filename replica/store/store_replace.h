@@ -41,6 +41,9 @@ int store_replace_commit(struct store_replacement *replacement, struct error *re
 /* Call it after a failed begin too. Without a commit, the new store is removed. */
 void store_replace_end(struct store_replacement *replacement);
 
+/* Return the error that store_replace_begin would give for a store that can't be moved aside. */
+int store_replace_check(const char *data_dir, const char *log_dir, struct error *ret_error);
+
 /* For a starting server: completes a replacement that was interrupted, if there is one. */
 int store_replace_resume(const char *data_dir, const char *log_dir, struct error *ret_error);
 bool store_replace_is_pending(const char *data_dir);

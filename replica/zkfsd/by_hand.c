@@ -411,14 +411,13 @@ static int export(const struct config *config, const struct arguments *arguments
 		  struct error *ret_error)
 {
 	const char *dir = arguments->dir;
-	bool is_own = strcmp(dir, config->data_dir) == 0;
 	struct data_summary summary = {0};
-	int error =
-		export_data(config, dir, is_own ? config->data_log_dir : dir, &summary, ret_error);
+	int error = export_is_in_place(config, dir) ? check_port(config, ret_error) : 0;
 	char *folder;
 
-	if (!error && is_own)
-		error = takeover_note_export(config, ret_error);
+	if (error)
+		return error;
+	error = export_data(config, dir, &summary, ret_error);
 	if (error)
 		return store_advise(error, ret_error);
 	folder = mem_printf("%s/version-2", dir);

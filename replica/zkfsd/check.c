@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "replica/config/config_show.h"
+#include "replica/data/takeover_fence.h"
 #include "replica/driver/driver.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_replace.h"
@@ -119,7 +120,8 @@ static int check_start(const struct config *config, struct buf *notes, struct er
 	log_set_level(LOG_LEVEL_WARN);
 	error = driver_check(&loop, config, notes, ret_error);
 	(void)loop_release(&loop); /* the program ends */
-	return error;
+	/* The driver leaves Apache's files out while a zkfsd runs, as one does before an upgrade. */
+	return error ? error : takeover_fence_check(config, ret_error);
 }
 
 static void print_warnings(const struct config *config)

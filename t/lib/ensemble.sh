@@ -25,6 +25,7 @@ launch_member () {
 	released)
 		launch "$2" "$release_dir/zkfsd" -f "$2/zoo.cfg" ;;
 	apache)
+		prepare_for_apache "$2" || return 1
 		# shellcheck disable=SC2086 # one word a flag
 		launch "$2" java ${SERVER_JVMFLAGS-} -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
 			-Djava.awt.headless=true \

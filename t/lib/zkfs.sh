@@ -87,8 +87,15 @@ start_zkfsd () {
 
 start_apache () {
 	prepare_server "$@" &&
+	prepare_for_apache "$server_name" &&
 	launch_apache "$server_name" &&
 	wait_until_it_serves
+}
+
+# prepare_for_apache NAME: the step of zkfsd-migrate(7) for going back, if zkfsd has taken over there.
+prepare_for_apache () {
+	test ! -e "$1/data/version-2/log.7FFFFFFFFFFFFFFF" ||
+		"$builddir/zkfsd" --export "$1/data" "$1/zoo.cfg"
 }
 
 # launch_apache NAME: starts it, and does not wait for it.

@@ -131,7 +131,7 @@ class Server:
         return text in self.log.read_text(errors="replace").rpartition(START_LINE)[2]
 
     def move_away(self, name):
-        """Moves zkfs-1 or version-2 out of dataDir and dataLogDir."""
+        """Moves a folder such as zkfs-1 out of dataDir and dataLogDir."""
         self.tell(f"{self}: {name} is moved away")
         for directory in {self.data_dir, self.log_dir}:
             away = self.folder / f"old-{directory.name}-{name}"

@@ -100,7 +100,6 @@ def go_back_to_apache(life, dice):
     ensemble = life.ensemble
     ensemble.stop()
     for member in ensemble.members:
-        member.move_away("version-2")
         member.run("--export", member.data_dir, member.cfg)
     ensemble.start(dice, APACHE)
     life.check()
