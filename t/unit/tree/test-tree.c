@@ -3,10 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/tree/overlay.h"
+#include "replica/tree/replay.h"
 #include "replica/tree/subtree_walk.h"
 #include "replica/tree/tree.h"
+#include "replica/tree/txn.h"
 #include "src/base/mem.h"
 #include "src/base/prng.h"
+#include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
 
 static struct bytes text(const char *string)
@@ -750,6 +754,46 @@ static void test_a_session_whose_id_looks_like_a_ttl_keeps_its_ephemerals(void *
 	tree_free(tree);
 }
 
+static void test_closing_an_unknown_session_removes_what_looked_like_a_ttl_znode(void **state)
+{
+	const session_id_t id = ZNODE_OWNER_TTL_BITS | 0xea600000;
+	const struct txn txn = {
+		.header = {.session_id = id, .zxid = 2, .type = ZK_OP_CLOSE_SESSION},
+		.record = {.type = ZK_OP_CLOSE_SESSION},
+	};
+	struct tree *tree = tree_new(false);
+	struct replay replay;
+	struct buf bytes;
+
+	assert_int_equal(create(tree, "/e", "", id, -1, 1, 1), ZK_OK);
+	buf_init(&bytes, SIZE_MAX);
+	txn_encode(&bytes, &txn);
+	replay_init(&replay, tree);
+	assert_int_equal(replay_txn(&replay, 2, buf_bytes(&bytes)), 0);
+	assert_null(tree_find(tree, text("/e")));
+	tree_check(tree);
+	replay_release(&replay);
+	buf_release(&bytes);
+	tree_free(tree);
+}
+
+static void test_a_proposed_session_is_no_ttl(void **state)
+{
+	const struct znode_stat stat = {.ephemeral_owner = ZNODE_OWNER_TTL_BITS | 0xea600000};
+	struct tree *tree = tree_new(false);
+	struct session_tracker tracker;
+	struct overlay overlay;
+
+	session_tracker_init(&tracker, 1000, 1);
+	overlay_init(&overlay, tree, &tracker);
+	assert_int_equal(overlay_kind_of(&overlay, &stat), ZNODE_TTL);
+	assert_non_null(session_track(&tracker, stat.ephemeral_owner, 4000, 0));
+	assert_int_equal(overlay_kind_of(&overlay, &stat), ZNODE_EPHEMERAL);
+	overlay_release(&overlay);
+	session_tracker_release(&tracker);
+	tree_free(tree);
+}
+
 static void expect_next(struct subtree_walk *walk, const char *name)
 {
 	const struct znode *znode = subtree_walk_take(walk);
@@ -810,6 +854,9 @@ int main(void)
 		cmocka_unit_test(test_a_subtree_walk_survives_deletions),
 		cmocka_unit_test(test_removables_are_met_once_while_others_come_and_go),
 		cmocka_unit_test(test_loaded_removables_are_met_too),
+		cmocka_unit_test(
+			test_closing_an_unknown_session_removes_what_looked_like_a_ttl_znode),
+		cmocka_unit_test(test_a_proposed_session_is_no_ttl),
 		cmocka_unit_test(test_a_session_whose_id_looks_like_a_ttl_keeps_its_ephemerals),
 	};
 
