@@ -176,6 +176,11 @@ test_expect_success 'a restore and an import keep Apache out too, but not out of
 	test ! -e source/data/$fence
 '
 
+test_expect_success 'the outdated files of another zkfsd are not imported' '
+	write_zoo_cfg late &&
+	test_fails_with "current data: zkfsd --restore" zkfsd --import imported/data late/zoo.cfg
+'
+
 test_expect_success ROOT 'a version-2 that only another user may write stops the start and --check' '
 	chmod a+x . &&
 	has_old_data foreign &&

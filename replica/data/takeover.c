@@ -303,9 +303,9 @@ static int decide(struct takeover *takeover, struct error *ret_error)
 }
 
 /* A store that can't be reached counts as there: opening it tells why. */
-static bool has_store(const struct config *config)
+static bool has_store(const char *data_dir)
 {
-	char *databases = data_dir_databases(config->data_dir);
+	char *databases = data_dir_databases(data_dir);
 	char *state = mem_printf("%s/state.db", databases);
 	bool exists = access(state, F_OK) == 0 || errno != ENOENT;
 
@@ -319,7 +319,7 @@ static int open_own(struct takeover *takeover, const struct config *config, stru
 	int error;
 
 	takeover->config = config;
-	takeover->had_store = has_store(config);
+	takeover->had_store = has_store(config->data_dir);
 	error = apache_data_open(&takeover->data, config->data_dir, config->data_log_dir,
 				 ret_error);
 	return error ? error : takeover_mark_read(config->data_dir, &takeover->mark, ret_error);
@@ -646,7 +646,14 @@ static int find_now(struct takeover *takeover, struct error *ret_error)
 	return error;
 }
 
-static int check_import(const struct takeover *takeover, struct error *ret_error)
+/* Whether another zkfsd has taken over in that directory, and still has its data there. */
+static bool is_superseded(const struct takeover *takeover, const char *dir)
+{
+	return takeover->is_import && has_store(dir) &&
+	       disk_exists_in(takeover->data.snapshot_dir, TAKEOVER_FENCE_NAME);
+}
+
+static int check_import(const struct takeover *takeover, const char *dir, struct error *ret_error)
 {
 	if (!apache_data_is_there(&takeover->data))
 		return error_set(ret_error, -ENOENT, "%s has no Apache ZooKeeper data",
@@ -654,6 +661,11 @@ static int check_import(const struct takeover *takeover, struct error *ret_error
 	if (has_own_data(takeover) && !takeover->mark.is_pending)
 		return error_set(ret_error, -EEXIST, "%s/zkfs-%d already holds data",
 				 takeover->config->data_dir, STORE_FORMAT);
+	if (is_superseded(takeover, dir))
+		return error_set(ret_error, -EEXIST,
+				 "%s is outdated, because zkfsd has taken over there; to use the "
+				 "current data: zkfsd --restore %s %s",
+				 takeover->data.snapshot_dir, dir, takeover->config->file);
 	return apache_data_require_log(&takeover->data, ret_error);
 }
 
@@ -688,12 +700,12 @@ int takeover_import(const struct config *config, const char *dir, struct error *
 	int error;
 
 	takeover->config = config;
-	takeover->had_store = has_store(config);
+	takeover->had_store = has_store(config->data_dir);
 	takeover->plan = PLAN_TAKE;
 	takeover->is_by_hand = true;
 	error = open_import(takeover, dir, ret_error);
 	if (!error)
-		error = check_import(takeover, ret_error);
+		error = check_import(takeover, dir, ret_error);
 	if (!error)
 		error = takeover_run(takeover, ret_error);
 	end_import(takeover, error);
