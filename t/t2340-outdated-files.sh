@@ -195,6 +195,13 @@ test_expect_success ROOT 'a version-2 that only another user may write stops the
 	test ! -e foreign/data/zkfs-1/state.db
 '
 
+test_expect_success ROOT '--check finds that while a server has the lock too' '
+	mkdir -p foreign/data/zkfs-1 &&
+	chown 65534 foreign/data/zkfs-1 &&
+	test_fails_with "run: chown" flock foreign/data/zkfs-1 \
+		setpriv --reuid=65534 --regid=65534 --clear-groups foreign/zkfsd --check foreign/zoo.cfg
+'
+
 test_expect_success 'no member of a migrated ensemble starts as an Apache server' '
 	make_ensemble 3 &&
 	echo "dataLogDir=$PWD/1/txns" >>1/zoo.cfg &&

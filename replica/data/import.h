@@ -28,7 +28,7 @@ struct import {
 };
 
 int import_open(struct import *import, const struct config *config, struct error *ret_error);
-/* The same for a new store in staging, which is to replace the configuration's (store_replace.h). */
+/* The same for a store in staging, which is to replace the configuration's (store_replace.h). */
 int import_open_staged(struct import *import, const struct config *config, const char *staging,
 		       struct error *ret_error);
 int import_load(struct import *import, struct error *ret_error);

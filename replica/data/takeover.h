@@ -36,8 +36,8 @@ struct takeover;
 
 /*
  * Look. *ret_is_due is true if a takeover or a fence is to come: then the caller makes sure first
- * that no Apache server runs, by taking its port. On failure a negative errno and the sentence; there is
- * nothing to free then.
+ * that no Apache server runs, by taking its port. On failure a negative errno and the sentence;
+ * there is nothing to free then.
  */
 int takeover_open(const struct config *config, struct takeover **ret_takeover, bool *ret_is_due,
 		  struct error *ret_error);
@@ -51,7 +51,8 @@ int takeover_check(const struct config *config, const struct store_state *state,
 
 /*
  * By hand, for zkfsd --import: what is in dir/version-2 becomes the data of that configuration,
- * which must have none. What is damaged is its end, with a line in the log. A missing log is refused.
+ * which must have none. What is damaged is its end, with a line in the log. A missing log is
+ * refused.
  */
 int takeover_import(const struct config *config, const char *dir, struct error *ret_error);
 

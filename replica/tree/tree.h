@@ -223,8 +223,8 @@ void tree_recount_quotas(struct tree *tree);
 bool tree_session_id_is_valid(session_id_t id);
 void tree_open_session(struct tree *tree, session_id_t id, int32_t timeout_ms);
 /*
- * The ID has turned out to be a session's, so znodes with that owner are its ephemerals, and have no
- * TTL. A fuzzy snapshot can have them without the session. tree_open_session does this too.
+ * The ID has turned out to be a session's, so znodes with that owner are its ephemerals, and have
+ * no TTL. A fuzzy snapshot can have them without the session. tree_open_session does this too.
  */
 void tree_claim_ephemerals(struct tree *tree, session_id_t id);
 /* Ephemerals that the session has left stay. */

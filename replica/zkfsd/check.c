@@ -120,7 +120,7 @@ static int check_start(const struct config *config, struct buf *notes, struct er
 	log_set_level(LOG_LEVEL_WARN);
 	error = driver_check(&loop, config, notes, ret_error);
 	(void)loop_release(&loop); /* the program ends */
-	/* The driver leaves Apache's files out while a zkfsd runs, as one does before an upgrade. */
+	/* The driver skips Apache's files while a zkfsd runs, as one does before an upgrade. */
 	return error ? error : takeover_fence_check(config, ret_error);
 }
 
