@@ -46,10 +46,9 @@ static void look_at_disk(const struct warnings *warnings)
 	else if (view->monitor.data_check.lacks_files)
 		say(warnings, ENSEMBLE_KIND_DAMAGE,
 		    "Files of the running server were removed, renamed or replaced, and the log "
-		    "names one. If a directory was renamed, rename it back. The server still "
-		    "serves "
-		    "from memory, but may not start again. Before you stop it, read \"Damaged "
-		    "data\" in zkfsd-operations(7).");
+		    "names one. If a directory was renamed, rename it back. The server "
+		    "acknowledges no write until the files are back or repaired. Before you stop "
+		    "it, read its log and \"Damaged data\" in zkfsd-operations(7).");
 	else if (view->monitor.data_check.is_damaged)
 		say(warnings, ENSEMBLE_KIND_DAMAGE,
 		    "The stored data is damaged, and the log names the file. The server still "

@@ -202,6 +202,7 @@ static void set_timer(struct driver *driver)
 	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
 	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
+	due_ms = min_ms(due_ms, driver_repair_due_ms(driver));
 	due_ms = min_ms(due_ms, driver->room->due_ms);
 	if (replica_tree(driver->replica))
 		due_ms = min_ms(due_ms, driver->budget->trim.due_ms);
@@ -238,6 +239,28 @@ static bool is_all_written(struct driver *driver)
 	       (!store_is_writing_tree(driver->store) && tree_zxid(tree) == driver->disk->written);
 }
 
+static void write_address(const char *dir, const char *address)
+{
+	(void)data_dir_write_address(dir, address); /* The repair meets the same error. */
+}
+
+/* These may have been removed together with the databases. */
+static void write_small_files(struct driver *driver)
+{
+	if (driver->state == DRIVER_SERVING && driver->ports->address)
+		driver_change_file(driver, driver->data_path, driver->ports->address,
+				   write_address);
+	if (config_is_ensemble(driver->config) && driver->config->reconfig_enabled)
+		driver_store_members(driver);
+}
+
+/* The file in a directory that has replaced ours is another server's. */
+static void remove_address(struct driver *driver)
+{
+	if (store_has_directories(driver->store))
+		data_dir_remove_address(driver->data_path);
+}
+
 static void begin_stop(struct driver *driver)
 {
 	const struct zab *zab = replica_zab(driver->replica);
@@ -247,7 +270,7 @@ static void begin_stop(struct driver *driver)
 	driver->state = DRIVER_STOPPING;
 	driver_unlisten(driver);
 	driver_close_peers(driver);
-	data_dir_remove_address(driver->data_path); /* It comes last, because it may block. */
+	remove_address(driver); /* It comes last, because it may block. */
 }
 
 static void finish_stop(struct driver *driver)
@@ -279,7 +302,8 @@ static void run_turn(struct loop_hook *hook)
 	driver_update_peers(driver);
 	driver_begin_history_if_due(driver);
 	undo_log_make_way(driver->undo_log, replica_partial_tree(driver->replica));
-	driver_tend_repair(driver);
+	if (driver_tend_repair(driver))
+		write_small_files(driver);
 	driver_write_tree(driver);
 	driver_checkpoint_epochs(driver);
 	driver_follow_erases(driver);
@@ -482,8 +506,9 @@ static void release(struct driver *driver)
 	driver_close_peers(driver);
 	driver_close_sasl(driver);
 	if (driver->store && driver->replica)
-		data_dir_remove_address(driver->data_path);
+		remove_address(driver);
 	driver_end_repair(driver);
+	history_release(&driver->disk->unapplied);
 	reload_free(driver->disk->reload);
 	undo_log_unload(driver->undo_log);
 	store_close(driver->store);

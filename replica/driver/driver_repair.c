@@ -14,6 +14,8 @@
 
 enum {
 	LOOK_INTERVAL_MS = 200,
+	/* A program such as "rm -r" gets this time to finish, or it would remove the new files. */
+	REMOVAL_MS = 1000,
 	RETRY_MS = 60000,
 	SLICE_SIZE = 1 << 20,
 	/* A row needs about this much besides its path and value. */
@@ -60,29 +62,65 @@ static int check_space(const struct driver *driver, uint64_t rows_size, struct e
 	return error ? error : check_disk(driver->log_path, log_size, ret_error);
 }
 
-static int find_obstacle(const struct driver *driver, const struct tree *tree,
-			 struct error *ret_error)
+/* The limit does not apply at a stop, which would otherwise lose what only the memory has. */
+static bool has_reached_limit(const struct driver *driver)
 {
-	if (!driver->config->repairs_data)
-		return error_set(ret_error, -EPERM, "dataCheck.repair is false");
-	if (driver->repair->bad_memory_generation == store_state(driver->store)->generation)
-		return error_set(ret_error, -EBADMSG, "the tree in memory is damaged too");
-	if (driver_count_recent_repairs(driver) == STORE_REPAIRS_MAX)
-		return error_set(
-			ret_error, -EIO, "it was already repaired %d times in 24 hours: %s",
-			STORE_REPAIRS_MAX,
-			store_scrub_report(driver->store).lacks_files && !driver_doubts_disk(driver)
-				? MISSING_FILES_ADVICE
-				: "replace the disk");
-	return check_space(driver, tree_data_size(tree) + ROW_SIZE * tree_znode_count(tree),
-			   ret_error);
+	return driver_count_recent_repairs(driver) == STORE_REPAIRS_MAX &&
+	       !(driver->repair->lacks_files && driver->state == DRIVER_STOPPING);
 }
 
-static void log_obstacle(struct driver *driver, const struct error *why)
+static int find_obstacle(const struct driver *driver, struct error *ret_error)
 {
-	if (!driver->repair->has_logged_obstacle)
-		log_error("store", "the damaged data is not repaired: %s", why->text);
-	driver->repair->has_logged_obstacle = true;
+	bool lacks_files = driver->repair->lacks_files;
+
+	if (!driver->config->repairs_data)
+		return error_set(ret_error, -EPERM, "dataCheck.repair is false%s",
+				 lacks_files ? "; put the files back, or restore a backup" : "");
+	if (driver->repair->bad_memory_generation == store_state(driver->store)->generation)
+		return error_set(ret_error, -EBADMSG, "the tree in memory is damaged too");
+	if (has_reached_limit(driver))
+		return error_set(
+			ret_error, -EIO, "it was already repaired %d times in 24 hours: %s%s",
+			STORE_REPAIRS_MAX,
+			lacks_files && !driver_doubts_disk(driver) ? MISSING_FILES_ADVICE
+								   : "replace the disk",
+			lacks_files ? "; restart the server, which writes them again as it stops"
+				    : "");
+	return 0;
+}
+
+static int try_to_begin(struct driver *driver, const struct tree *tree, struct error *ret_error)
+{
+	int error = find_obstacle(driver, ret_error);
+
+	if (!error && driver->repair->lacks_files)
+		error = store_repair_directories(driver->store, ret_error);
+	if (!error)
+		error = check_space(driver,
+				    tree_data_size(tree) + ROW_SIZE * tree_znode_count(tree),
+				    ret_error);
+	return error ? error : store_repair_begin(driver->store, ret_error);
+}
+
+static void log_obstacle(struct driver *driver, int error, const struct error *why)
+{
+	if (driver->repair->logged_obstacle != error)
+		log_error("store", "the damaged data is not repaired%s: %s",
+			  driver->repair->lacks_files ? ", and no write is acknowledged" : "",
+			  why->text);
+	driver->repair->logged_obstacle = error;
+}
+
+static void note_missing_files(struct driver *driver)
+{
+	struct driver_repair *repair = driver->repair;
+	bool lacks_files = store_scrub_report(driver->store).lacks_files;
+
+	if (lacks_files && !repair->lacks_files) {
+		repair->due_ms = loop_now_ms(driver->loop) + REMOVAL_MS;
+		repair->logged_obstacle = 0;
+	}
+	repair->lacks_files = lacks_files;
 }
 
 /* A server that stops looks in every turn, but begins only one repair. */
@@ -90,44 +128,54 @@ static bool is_due(struct driver *driver)
 {
 	struct driver_repair *repair = driver->repair;
 
-	if (driver->state == DRIVER_STOPPING) {
-		repair->must_look_again = !store_scrub_look_for_files(driver->store);
+	if (driver->state == DRIVER_STOPPING)
 		return !repair->has_begun_at_stop;
-	}
 	if (loop_now_ms(driver->loop) < repair->due_ms)
 		return false;
 	repair->due_ms = loop_now_ms(driver->loop) + LOOK_INTERVAL_MS;
 	return true;
 }
 
-static void begin_if_damaged(struct driver *driver)
+/* Return -EAGAIN if the store is not ready for a repair yet. */
+static int begin_if_damaged(struct driver *driver, struct tree *tree)
 {
 	struct driver_repair *repair = driver->repair;
-	struct tree *tree = replica_tree(driver->replica);
 	struct error why;
 	int error;
 
-	if (!tree || !is_due(driver))
-		return;
 	if (!store_scrub_report(driver->store).is_damaged) {
-		repair->has_logged_obstacle = false;
-		return;
+		repair->logged_obstacle = 0;
+		return 0;
 	}
-	error = find_obstacle(driver, tree, &why);
-	if (!error)
-		error = store_repair_begin(driver->store, &why);
+	error = try_to_begin(driver, tree, &why);
 	if (error && error != -EAGAIN)
-		log_obstacle(driver, &why);
+		log_obstacle(driver, error, &why);
 	if (error)
-		return;
+		return error;
 	log_warn("store", "repairing the damaged data from memory: %zu znodes",
 		 tree_znode_count(tree));
 	repair->phase = STORE_REPAIR_COPYING;
-	repair->is_for_missing_files = store_scrub_report(driver->store).lacks_files;
+	repair->is_for_missing_files = repair->lacks_files;
 	repair->began_ms = loop_now_ms(driver->loop);
-	repair->has_logged_obstacle = false;
+	repair->logged_obstacle = 0;
 	repair->has_begun_at_stop = driver->state == DRIVER_STOPPING;
 	tree_copy_init(&repair->copy, tree, store_repair_add, driver->store);
+	return 0;
+}
+
+/* A member that waits for a leader's tree has nothing in memory to repair its files from. */
+static void begin_or_give_up(struct driver *driver)
+{
+	struct driver_repair *repair = driver->repair;
+	struct tree *tree = replica_tree(driver->replica);
+	bool has_tree = tree && driver->disk->staging == DRIVER_STAGING_NOTHING;
+	int error = tree && is_due(driver) ? begin_if_damaged(driver, tree) : 0;
+
+	if (!repair->lacks_files || repair->phase != STORE_REPAIR_NONE)
+		return;
+	if (!has_tree || (driver->state == DRIVER_STOPPING && error != -EAGAIN))
+		driver_fail(driver, "store",
+			    "the server exits with missing files; " STORE_DAMAGE_ADVICE);
 }
 
 /* ---- copying ---- */
@@ -142,12 +190,10 @@ void driver_end_repair(struct driver *driver)
 	driver->disk->awaits_commits = false;
 }
 
-/* A standalone server keeps no log in memory, so it admits no write until all are applied. */
+/* If the log in memory is too long to be written again, no write is admitted until it is applied. */
 static bool try_to_finish(struct driver *driver, struct tree *tree)
 {
-	const struct zab *zab = replica_zab(driver->replica);
-	const struct history nothing = {.base = tree_zxid(tree)};
-	const struct history *log = zab ? zab_recent_log(zab) : &nothing;
+	const struct history *log = driver_recent_log(driver);
 	struct driver_repair *repair = driver->repair;
 
 	if (!store_repair_can_finish(driver->store, tree_zxid(tree), log)) {
@@ -193,7 +239,7 @@ static void go_on_copying(struct driver *driver)
 		return;
 	driver_end_repair(driver);
 	if (result == -ENOSPC) {
-		log_obstacle(driver, &why);
+		log_obstacle(driver, result, &why);
 		repair->due_ms = loop_now_ms(driver->loop) + RETRY_MS;
 	} else if (result == -EBADMSG) {
 		repair->bad_memory_generation = store_state(driver->store)->generation;
@@ -232,20 +278,42 @@ static void watch_for_leaders_data(struct driver *driver)
 
 bool driver_is_repairing(const struct driver *driver)
 {
-	return driver->repair->phase != STORE_REPAIR_NONE || driver->repair->must_look_again;
+	return driver->repair->phase != STORE_REPAIR_NONE || driver->repair->must_look_again ||
+	       driver->repair->lacks_files;
 }
 
-void driver_tend_repair(struct driver *driver)
+msec_t driver_repair_due_ms(const struct driver *driver)
 {
-	driver->repair->must_look_again = false;
-	if (driver->repair->phase == STORE_REPAIR_SWITCHING &&
+	const struct driver_repair *repair = driver->repair;
+
+	return repair->lacks_files && repair->phase == STORE_REPAIR_NONE &&
+			       driver->state == DRIVER_SERVING
+		       ? repair->due_ms
+		       : INT64_MAX;
+}
+
+bool driver_tend_repair(struct driver *driver)
+{
+	struct driver_repair *repair = driver->repair;
+	bool has_begun = false;
+
+	if (repair->phase == STORE_REPAIR_SWITCHING &&
 	    store_repair_phase(driver->store) == STORE_REPAIR_NONE) {
-		driver->repair->phase = STORE_REPAIR_NONE;
+		repair->phase = STORE_REPAIR_NONE;
 		note_success(driver);
 	}
 	watch_for_leaders_data(driver);
-	if (driver->repair->phase == STORE_REPAIR_NONE)
-		begin_if_damaged(driver);
-	if (driver->repair->phase == STORE_REPAIR_COPYING)
+	repair->must_look_again = driver->state == DRIVER_STOPPING &&
+				  repair->phase == STORE_REPAIR_NONE &&
+				  !store_scrub_look_for_files(driver->store);
+	note_missing_files(driver);
+	if (repair->phase == STORE_REPAIR_NONE) {
+		begin_or_give_up(driver);
+		has_begun = repair->phase != STORE_REPAIR_NONE;
+	}
+	if (repair->phase == STORE_REPAIR_COPYING)
 		go_on_copying(driver);
+	if (!repair->lacks_files || driver->disk->awaits_commits)
+		driver_release_withheld(driver);
+	return has_begun && repair->lacks_files;
 }

@@ -60,15 +60,31 @@ _Static_assert((int)TXN_SIZE_MAX <= (int)STORE_TXN_SIZE_MAX, "the store keeps an
 /* ---- events ---- */
 
 /* Of a staged log the replica hears when the generation is installed. */
-static void on_log_durable(zxid_t zxid, void *data)
+static void tell_logged(struct driver *driver, zxid_t zxid)
 {
-	struct driver *driver = data;
-
+	driver->disk->withheld = 0;
 	if (driver->state == DRIVER_FAILED || driver->disk->staging != DRIVER_STAGING_NOTHING)
 		return;
 	driver_enter(driver);
 	replica_logged(driver->replica, zxid);
 	driver_pump(driver);
+}
+
+void driver_release_withheld(struct driver *driver)
+{
+	if (driver->disk->withheld != 0)
+		tell_logged(driver, driver->disk->withheld);
+}
+
+/* While files are missing, a transaction is durable only when the repair has written it again. */
+static void on_log_durable(zxid_t zxid, void *data)
+{
+	struct driver *driver = data;
+
+	if (store_scrub_report(driver->store).lacks_files)
+		driver->disk->withheld = zxid;
+	else
+		tell_logged(driver, zxid);
 }
 
 /* From a generation that is being replaced nothing more is told. */
@@ -80,7 +96,10 @@ static void on_tree_durable(zxid_t zxid, void *data)
 		    pace_lag(store_lag(driver->store)));
 	replica_set_tree_behind(driver->replica, false);
 	log_debug("store", "the tree's database is at zxid 0x%" PRIx64, (uint64_t)zxid);
-	if (driver->state == DRIVER_FAILED || driver->disk->staging == DRIVER_STAGING_INSTALLED)
+	if (!store_scrub_report(driver->store).lacks_files)
+		driver_release_withheld(driver);
+	if (driver->state == DRIVER_FAILED || driver->disk->staging == DRIVER_STAGING_INSTALLED ||
+	    driver->disk->withheld != 0)
 		return;
 	driver_enter(driver);
 	replica_tree_durable(driver->replica, zxid);
@@ -91,6 +110,7 @@ static void on_epochs_durable(void *data)
 {
 	struct driver *driver = data;
 
+	driver_release_withheld(driver); /* The replica relies on the order of these events. */
 	if (driver->state == DRIVER_FAILED)
 		return;
 	if (driver->disk->staging == DRIVER_STAGING_INSTALLED)
@@ -106,6 +126,7 @@ static void on_truncated(void *data)
 {
 	struct driver *driver = data;
 
+	driver_release_withheld(driver);
 	if (driver->state == DRIVER_FAILED)
 		return;
 	driver_enter(driver);
@@ -146,6 +167,35 @@ void driver_note_failed_read(struct driver *driver, int error)
 	store_scrub_hurry(driver->store);
 	if (store_scrub_report(driver->store).is_damaged)
 		replica_note_unreadable(driver->replica);
+}
+
+/* ---- the log in memory ---- */
+
+void driver_begin_log(struct driver *driver)
+{
+	driver->disk->withheld = 0;
+	history_release(&driver->disk->unapplied);
+	history_init(&driver->disk->unapplied, store_state(driver->store)->logged_zxid);
+}
+
+/* A history can't hold the zxid at which the counter wraps, so it begins again after that one. */
+static void keep_unapplied(struct driver *driver, const struct zab_action *action)
+{
+	struct history *log = &driver->disk->unapplied;
+
+	if (history_follows(history_last(log), action->zxid)) {
+		history_append(log, action->zxid, action->txn);
+	} else {
+		history_release(log);
+		history_init(log, action->zxid);
+	}
+}
+
+const struct history *driver_recent_log(struct driver *driver)
+{
+	const struct zab *zab = replica_zab(driver->replica);
+
+	return zab ? zab_recent_log(zab) : &driver->disk->unapplied;
 }
 
 /* ---- pace ---- */
@@ -287,6 +337,8 @@ void driver_write_tree(struct driver *driver)
 
 	if (driver->state == DRIVER_STOPPING)
 		store_hurry(driver->store);
+	if (tree)
+		history_trim(&driver->disk->unapplied, tree_zxid(tree), 0, 0);
 	undo_log_allow_long_wait(driver->undo_log, can_wait_for_history(driver));
 	if (!tree || tree_zxid(tree) == driver->disk->written)
 		return;
@@ -413,6 +465,8 @@ static void append(struct driver *driver, const struct zab_action *action)
 
 	note_proposal(driver, action->txn->size);
 	driver->disk->appended = action->zxid;
+	if (!replica_zab(driver->replica))
+		keep_unapplied(driver, action);
 	if (error == 0)
 		return;
 	(void)snprintf(sentence, sizeof(sentence),

@@ -3,6 +3,7 @@
 
 #include "replica/data/reload.h"
 #include "replica/driver/driver_impl.h"
+#include "replica/quorum/history.h"
 #include "replica/store/pace.h"
 
 /* A snapshot from the leader is first staged row by row, and then waits until it is durable. */
@@ -20,7 +21,9 @@ struct driver_disk {
 	bool is_awaited;     /* A snapshot over HTTP waits for a checkpoint. */
 	size_t handed_count; /* The tree worker got this many changes since it was last idle. */
 	bool awaits_commits; /* A repair can finish only after more of the log is applied. */
-	bool wants_history;  /* History is to begin once the tree has reached history_zxid. */
+	zxid_t withheld;     /* The log has reached this zxid in files that are missing; or 0. */
+	struct history unapplied; /* A standalone server keeps these transactions for a repair. */
+	bool wants_history;       /* History is to begin once the tree has reached history_zxid. */
 	zxid_t history_zxid;
 	msec_t epochs_due_ms; /* store_checkpoint_epochs is due then, unless the next is 0. */
 	size_t epoch_writes;
@@ -31,6 +34,12 @@ struct driver_disk {
 
 /* The callbacks' data is the driver. */
 extern const struct store_events driver_store_events;
+/* Call this when the store has been loaded. */
+void driver_begin_log(struct driver *driver);
+/* Return the end of the log, from the tree's zxid or earlier. */
+const struct history *driver_recent_log(struct driver *driver);
+/* Tell the replica how far the log has got while files were missing. */
+void driver_release_withheld(struct driver *driver);
 /* Return false if the action is not one for the store. */
 bool driver_perform_store(struct driver *driver, const struct replica_action *action);
 /* Call it whenever the replica begins to serve, or takes a role in which it does not serve. */

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -40,6 +41,12 @@ struct undo_log_file *undo_log_archive_file(const struct undo_log_archive *archi
 	uint32_t at = archive->count > 0 ? number - archive->files[0].number : 0;
 
 	return at < archive->count ? &archive->files[at] : NULL;
+}
+
+/* No file is created in or removed from a directory that has taken the place of ours. */
+static bool owns_dir(const struct undo_log_archive *archive)
+{
+	return !archive->owns_dir || archive->owns_dir(archive->data);
 }
 
 static uint64_t size_on_disk(const struct undo_log_file *file)
@@ -117,7 +124,8 @@ static void remove_oldest(struct undo_log_archive *archive, size_t count,
 
 		if (file->is_sealed)
 			archive->sealed_size -= least(size_on_disk(file), archive->sealed_size);
-		(void)unlink(file->path); /* The next start removes a file that stays. */
+		if (owns_dir(archive))
+			(void)unlink(file->path); /* The next start removes a file that stays. */
 		undo_log_file_close(file);
 	}
 	archive->count -= count;
@@ -216,7 +224,7 @@ static void add_file(struct undo_log_archive *archive)
 	struct undo_log_file file, *last = last_file(archive);
 	int error;
 
-	if (!create_file(archive, &file, &error))
+	if (!owns_dir(archive) || !create_file(archive, &file, &error))
 		return;
 	if (!error && last) {
 		error = undo_log_file_seal(last);
@@ -385,12 +393,21 @@ static bool is_older(const struct undo_log_archive *archive, const struct undo_l
 	return file->date_ms < undo_log_archive_now_ms(archive) - age_ms;
 }
 
+static bool is_removed(const struct undo_log_file *file)
+{
+	struct stat status;
+
+	return fstat(file->fd, &status) == 0 && status.st_nlink == 0;
+}
+
 void undo_log_archive_tend(struct undo_log_archive *archive)
 {
 	if (!archive->is_loaded)
 		return;
 	undo_log_archive_follow_clock(archive);
 	set_limit(archive);
+	if (archive->count > 0 && is_removed(last_file(archive)))
+		give_up_on(archive, -ENOENT);
 	if (archive->count > 0 && last_file(archive)->earliest_ms != INT64_MAX &&
 	    is_older(archive, last_file(archive), archive->retain_ms / FILES_BY_AGE))
 		add_file(archive);
@@ -428,6 +445,8 @@ void undo_log_archive_init(struct undo_log_archive *archive, const struct undo_l
 {
 	*archive = (struct undo_log_archive){
 		.dir = mem_strdup(options->dir),
+		.owns_dir = options->owns_dir,
+		.data = options->data,
 		.mode = options->mode,
 		.retain_ms = options->retain_ms,
 		.size_max = options->size_max,

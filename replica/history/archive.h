@@ -16,6 +16,8 @@
  */
 struct undo_log_archive {
 	char *dir;
+	bool (*owns_dir)(void *data);
+	void *data;
 	mode_t mode;
 	msec_t retain_ms;
 	uint64_t size_max; /* as in struct undo_log_options */

@@ -49,6 +49,8 @@ struct undo_log_options {
 	uint64_t memory_size; /* that the whole process may use */
 	/* Called on any thread: the loop must call undo_log_serve soon. Must not block. */
 	void (*notify)(void *data);
+	/* Called on any thread: whether dir is still the locked directory. NULL: it always is. */
+	bool (*owns_dir)(void *data);
 	void *data;
 };
 

@@ -282,6 +282,22 @@ void store_dir_close(struct store_dir *dir)
 	*dir = (struct store_dir){.data_fd = -1, .log_fd = -1};
 }
 
+/* Other errors, such as a missing permission, say nothing about the directory's place. */
+static int check_place(const char *path, int fd, struct error *ret_error)
+{
+	if (is_still_at(path, fd) || (errno != ENOENT && errno != ENOTDIR && errno != ESTALE))
+		return 0;
+	return error_set(ret_error, -EBADMSG,
+			 "%s was removed, renamed or replaced while the server was using it", path);
+}
+
+int store_dir_check_place(const struct store_dir *dir, struct error *ret_error)
+{
+	int error = check_place(dir->data, dir->data_fd, ret_error);
+
+	return error ? error : check_place(dir->log, dir->log_fd, ret_error);
+}
+
 /* ---- changing ---- */
 
 /* The WAL of one database becomes that of another, if there is one. */

@@ -47,6 +47,9 @@ int store_dir_make_log(struct store_dir *dir, struct error *ret_error);
 /* Takes one that store_dir_open failed on. */
 void store_dir_close(struct store_dir *dir);
 
+/* Return -EBADMSG if a path no longer leads to the directory that is locked. On any thread. */
+int store_dir_check_place(const struct store_dir *dir, struct error *ret_error);
+
 /* The caller frees them. */
 char *store_dir_state(const struct store_dir *dir);
 char *store_dir_new_state(const struct store_dir *dir);

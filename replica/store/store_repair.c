@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "replica/store/store_work.h"
 
@@ -18,17 +17,6 @@ enum store_repair_phase store_repair_phase(const struct store *store)
 	return store->repair.phase;
 }
 
-static int check_directory(const char *path, int locked_fd, struct error *ret_error)
-{
-	struct stat named, locked;
-
-	if (stat(path, &named) < 0 || fstat(locked_fd, &locked) < 0)
-		return error_of_file(ret_error, path);
-	if (named.st_dev != locked.st_dev || named.st_ino != locked.st_ino)
-		return error_set(ret_error, -ESTALE, "%s has been replaced", path);
-	return 0;
-}
-
 int store_repair_begin(struct store *store, struct error *ret_error)
 {
 	bool is_changing;
@@ -40,11 +28,21 @@ int store_repair_begin(struct store *store, struct error *ret_error)
 	store_unlock(store);
 	if (is_changing)
 		return -EAGAIN;
-	error = check_directory(store->dir.data, store->dir.data_fd, ret_error);
-	if (!error)
-		error = check_directory(store->dir.log, store->dir.log_fd, ret_error);
+	error = store_dir_check_place(&store->dir, ret_error);
 	if (error)
 		return error;
+	if (store_scrub_finds_other_store(store))
+		return error_set(
+			ret_error, -EEXIST,
+			"%s now has other databases; move them away to keep the server's data",
+			store->dir.data);
+	store_lock(store);
+	store->scrub.is_repairing = true;
+	/* The spare segment may be among the missing files. */
+	if (store->scrub.report.lacks_files && store->next == STORE_NEXT_READY)
+		store->next = STORE_NEXT_WANTED;
+	store_wake(store, STORE_TREE_WORKER);
+	store_unlock(store);
 	store->repair = (struct store_repair){
 		.phase = STORE_REPAIR_COPYING,
 		.generation = ++store->last_generation,
@@ -157,6 +155,7 @@ void store_repair_abort(struct store *store)
 	store_drop_batches(store, store->repair.generation);
 	store_lock(store);
 	store_add_void(store, store->repair.generation, 0);
+	store->scrub.is_repairing = false;
 	store_unlock(store);
 }
 

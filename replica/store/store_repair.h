@@ -29,8 +29,17 @@ enum store_repair_phase { STORE_REPAIR_NONE, STORE_REPAIR_COPYING, STORE_REPAIR_
 enum store_repair_phase store_repair_phase(const struct store *store);
 
 /*
+ * Create the directories again if they were removed, and lock them. That is refused for one that
+ * still exists elsewhere, on another volume, and where there is other data. A member gets its file
+ * myid back. Call it before store_repair_begin if files are missing.
+ */
+int store_repair_directories(struct store *store, struct error *ret_error);
+/* Return whether both paths lead to the directories that the store has locked. On any thread. */
+bool store_has_directories(const struct store *store);
+
+/*
  * Return -EAGAIN while a generation is being changed. Other errors say that a directory is no
- * longer the one that the store has locked, as after the loss of a volume.
+ * longer the one that the store has locked, or that it holds another store.
  */
 int store_repair_begin(struct store *store, struct error *ret_error);
 

@@ -34,6 +34,15 @@ static bool is_unchanged_since(const struct store *store, uint64_t revision)
 	       !store_is_changing_generation(store) && !store->has_failed;
 }
 
+/* The mutex is held. Missing files are news even after other damage, because they stop writes. */
+static bool is_news(const struct store *store, uint64_t revision, bool lacks_files)
+{
+	const struct store_scrub_report *report = &store->scrub.report;
+
+	return !(lacks_files ? report->lacks_files : report->is_damaged) &&
+	       is_unchanged_since(store, revision);
+}
+
 /* A finding is dropped if its files may have been replaced since that revision. */
 static void report_damage(struct store *store, uint64_t revision, bool lacks_files,
 			  const struct error *why)
@@ -41,13 +50,13 @@ static void report_damage(struct store *store, uint64_t revision, bool lacks_fil
 	bool is_new;
 
 	store_lock(store);
-	is_new = !store->scrub.report.is_damaged && is_unchanged_since(store, revision);
+	is_new = is_news(store, revision, lacks_files);
 	store_unlock(store);
 	if (!is_new)
 		return;
 	log_error("store", "the data check has failed: %s; " STORE_DAMAGE_ADVICE, why->text);
 	store_lock(store);
-	if (is_unchanged_since(store, revision)) {
+	if (is_news(store, revision, lacks_files)) {
 		store->scrub.report.is_damaged = true;
 		store->scrub.report.lacks_files = lacks_files;
 		store->scrub.is_urgent = false;
@@ -56,12 +65,34 @@ static void report_damage(struct store *store, uint64_t revision, bool lacks_fil
 	store->events.notify(store->data);
 }
 
+/* A pass follows at once, because the finding may have hidden other damage. */
+static void report_return(struct store *store, uint64_t revision)
+{
+	bool is_new;
+
+	store_lock(store);
+	is_new = !store->scrub.is_repairing && is_unchanged_since(store, revision) &&
+		 store->scrub.report.lacks_files;
+	if (is_new) {
+		store->scrub.report.is_damaged = store->scrub.report.lacks_files = false;
+		store->scrub.is_urgent = true;
+		store_scrub_wake(store);
+	}
+	store_unlock(store);
+	if (!is_new)
+		return;
+	log_info("store", "the missing files are back");
+	store->events.notify(store->data);
+}
+
+/* A worker may have missed a file since the pass last looked. */
 static void report_success(struct store *store, msec_t began_ms)
 {
 	log_info("store", "the data check has found no damage, and took %" PRId64 " ms",
 		 msec_monotonic() - began_ms);
 	store_lock(store);
-	store->scrub.report = (struct store_scrub_report){.passed_ms = msec_monotonic()};
+	store->scrub.report.is_damaged = store->scrub.report.lacks_files;
+	store->scrub.report.passed_ms = msec_monotonic();
 	store_unlock(store);
 }
 
@@ -110,15 +141,22 @@ bool store_scrub_look_for_files(struct store *store)
 {
 	struct error why;
 	uint64_t revision;
-	bool is_settled;
+	bool is_settled, lacked_files;
+	int error;
 
 	store_lock(store);
 	revision = store->scrub.revision;
+	lacked_files = store->scrub.report.lacks_files;
 	is_settled = is_unchanged_since(store, revision);
 	store_unlock(store);
-	if (is_settled && store_scrub_check_names(store, &why) == -EBADMSG)
+	if (!is_settled)
+		return false;
+	error = store_scrub_check_names(store, &why);
+	if (error == -EBADMSG)
 		report_damage(store, revision, true, &why);
-	return is_settled;
+	else if (!error && lacked_files)
+		report_return(store, revision);
+	return true;
 }
 
 /* Sleep until that time, or until is_over is true. is_over runs with the mutex held. */
@@ -214,7 +252,7 @@ static bool await_pass(struct store *store, bool is_soon)
 	return !is_stopping;
 }
 
-static bool lacks_files(struct store *store)
+bool store_scrub_lacks_files(struct store *store)
 {
 	struct error why;
 
@@ -230,7 +268,8 @@ static int make_pass(struct store *store)
 	if (!error)
 		report_success(store, began_ms);
 	else if (error == -EBADMSG)
-		report_damage(store, store->scrub.pass_revision, lacks_files(store), &why);
+		report_damage(store, store->scrub.pass_revision, store_scrub_lacks_files(store),
+			      &why);
 	else if (error != -ECANCELED)
 		log_warn("store", "the data check could not finish: %s", why.text);
 	return error;
@@ -268,7 +307,8 @@ void store_scrub_wake(struct store *store)
 void store_scrub_note_installed(struct store *store)
 {
 	store->scrub.is_urgent |= store->scrub.report.is_damaged;
-	store->scrub.report.is_damaged = false;
+	store->scrub.report.is_damaged = store->scrub.report.lacks_files = false;
+	store->scrub.is_repairing = false;
 }
 
 void store_scrub_await_open(struct store *store)
@@ -312,6 +352,7 @@ void store_scrub_init(struct store_scrub *scrub)
 void store_scrub_start(struct store *store, msec_t interval_ms)
 {
 	ASSERT(store->is_loaded && !store->scrub.has_thread);
+	store->scrub.has_started = true;
 	store->scrub.interval_ms = interval_ms;
 	take_finding(store);
 	store->scrub.has_thread = thread_start(&store->scrub.thread, run, store) == 0;

@@ -11,7 +11,8 @@
  * A pass checks state.db, the tree and each segment of the log (store_scrub_pass.c). The thread
  * rests thirty times as long as it works, but no rest is longer than the interval. The first pass
  * begins five minutes after the start, or after one interval if that is shorter. Every two seconds,
- * the thread also checks that no database was removed.
+ * the thread also checks that no database was removed. So do the workers, whenever a directory has
+ * changed (store_scrub_guard.c).
  *
  * Invariants:
  *  1. A pass reports damage only if it finds some twice, each time after reading the disk.
@@ -19,6 +20,8 @@
  *  3. A report of damage lasts until a whole pass finds none, or a new generation is installed.
  *     That generation is then checked at once.
  *  4. The thread holds no read transaction while it rests.
+ *  5. While files are missing, the workers wait for their return or for a repair. store_close then
+ *     writes nothing more.
  */
 struct store_scrub_report {
 	bool is_damaged;

@@ -2,7 +2,7 @@
 #define REPLICA_STORE_STORE_SCRUB_IMPL_H
 
 #include <pthread.h>
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "replica/sqlite/store_db.h"
 #include "replica/store/store_scrub.h"
@@ -17,6 +17,7 @@ struct store_held_file {
 };
 
 struct store_scrub {
+	bool has_started; /* It is set before the workers run. */
 	bool has_thread;
 	pthread_t thread;
 	msec_t interval_ms;
@@ -32,6 +33,9 @@ struct store_scrub {
 	uint64_t pass_revision;
 	bool skips_rests; /* The pass is urgent, or has a finding. */
 
+	/* Each worker last saw the directories of the data and of the log like this. */
+	struct stat directories[2][2];
+
 	/* These are under the store's mutex. */
 	pthread_cond_t wake;
 	struct store_held_file
@@ -39,6 +43,7 @@ struct store_scrub {
 	uint64_t files_revision;
 	uint64_t revision; /* It counts truncations and generations twice, and is odd during one. */
 	bool is_stopping;
+	bool is_repairing;    /* The workers go on although files are missing. */
 	bool is_urgent;       /* The next pass is to begin at once. */
 	msec_t calm_until_ms; /* store_scrub_hurry does nothing before this time. */
 	struct store_scrub_report report;
@@ -49,6 +54,13 @@ struct store_scrub {
 void store_scrub_init(struct store_scrub *scrub);
 void store_scrub_stop(struct store *store);
 void store_scrub_release(struct store_scrub *scrub);
+
+/* Call this before each task. It waits while files are missing. False: the store has failed. */
+bool store_scrub_guard(struct store *store, enum store_worker worker);
+/* Look now, but report nothing. */
+bool store_scrub_lacks_files(struct store *store);
+/* Return whether other files have taken the place of both state.db and the tree. */
+bool store_scrub_finds_other_store(struct store *store);
 
 /* Call this after opening such a database, and with NULL before closing it. */
 void store_scrub_note_held(struct store *store, enum store_held which, const struct store_db *db);

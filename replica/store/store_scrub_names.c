@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "replica/store/store_work.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 static void note_file(struct store *store, size_t index, char *path)
@@ -104,10 +105,26 @@ static int check_segments(struct store *store, struct error *ret_error)
 
 int store_scrub_check_names(struct store *store, struct error *ret_error)
 {
-	int error = 0;
+	int error = store_dir_check_place(&store->dir, ret_error);
 
 	for (size_t i = 0; !error && i < 2 * (size_t)STORE_HELD_COUNT; i++)
 		while (!check_file(store, i, &error, ret_error))
 			continue;
 	return error ? error : check_segments(store, ret_error);
+}
+
+static bool is_in_place(struct store *store, enum store_held which)
+{
+	struct error why;
+	int error;
+
+	while (!check_file(store, 2 * (size_t)which, &error, &why))
+		continue;
+	return error == 0;
+}
+
+bool store_scrub_finds_other_store(struct store *store)
+{
+	return !is_in_place(store, STORE_HELD_STATE) && !is_in_place(store, STORE_HELD_TREE) &&
+	       disk_exists_in(store->dir.data, "state.db");
 }

@@ -1,0 +1,90 @@
+/*
+ * Before each task, a worker makes sure that the store's files are still in place. If they are not,
+ * it waits as for a stalled disk. So nothing becomes durable in removed files, and nothing is
+ * created in or removed from a directory that has taken the place of the store's.
+ */
+#include <sys/stat.h>
+#include <time.h>
+
+#include "replica/store/store_work.h"
+
+enum { WAIT_MS = 10 };
+
+/* A directory's ctime moves with each change of its names, so most tasks need no other look. */
+static bool has_changed(const char *path, struct stat *last)
+{
+	struct stat now = {0};
+	bool is_same = stat(path, &now) == 0 && now.st_dev == last->st_dev &&
+		       now.st_ino == last->st_ino && now.st_ctim.tv_sec == last->st_ctim.tv_sec &&
+		       now.st_ctim.tv_nsec == last->st_ctim.tv_nsec;
+
+	*last = now;
+	return !is_same;
+}
+
+static bool may_have_lost_files(struct store *store, enum store_worker worker)
+{
+	struct stat *last = store->scrub.directories[worker];
+	bool has_data_changed = has_changed(store->dir.data, &last[0]);
+
+	return (store->dir.log_fd != store->dir.data_fd && has_changed(store->dir.log, &last[1])) ||
+	       has_data_changed;
+}
+
+/* The mutex is held. A repair needs the workers, and so does the removal of an aborted one. */
+static bool must_wait(const struct store *store)
+{
+	return store->scrub.report.lacks_files && !store->scrub.is_repairing &&
+	       !store_is_changing_generation(store) && !store->has_failed;
+}
+
+/* Return whether there was a wait. */
+static bool wait_for_files(struct store *store)
+{
+	const struct timespec pause = {.tv_nsec = WAIT_MS * 1000000};
+	bool has_waited = false, gives_up;
+
+	store_lock(store);
+	while (must_wait(store) && !store->is_stopping) {
+		store_unlock(store);
+		(void)nanosleep(&pause, NULL); /* A signal only shortens the pause. */
+		has_waited = true;
+		store_lock(store);
+	}
+	gives_up = must_wait(store);
+	store_unlock(store);
+	if (gives_up)
+		store_fail(store, &(struct error){.text = "files of the store are missing"});
+	return has_waited;
+}
+
+/* A new generation can't wait for missing files, and must not go on in the wrong place either. */
+static void look(struct store *store, enum store_worker worker)
+{
+	bool can_wait = store_scrub_look_for_files(store);
+	struct error why;
+
+	if (!can_wait) /* The next task repeats the look. */
+		store->scrub.directories[worker][0] = (struct stat){0};
+	store_lock(store);
+	can_wait &= !store->scrub.is_repairing;
+	store_unlock(store);
+	if (!can_wait && store_dir_check_place(&store->dir, &why) < 0)
+		store_fail(store, &why);
+}
+
+bool store_scrub_guard(struct store *store, enum store_worker worker)
+{
+	bool has_failed;
+
+	if (!store->scrub.has_started)
+		return true;
+	do {
+		if (may_have_lost_files(store, worker))
+			look(store, worker);
+	} while (wait_for_files(store));
+	store_lock(store);
+	has_failed = store->has_failed;
+	store_unlock(store);
+	return !has_failed;
+}
