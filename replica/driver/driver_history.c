@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <sys/stat.h>
 
+#include "replica/store/store_repair.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/memory_limit.h"
@@ -17,6 +18,13 @@ static void wake_loop(void *data)
 
 	(void)!eventfd_write(driver->news_fd,
 			     1); /* It cannot fail: the loop empties the counter. */
+}
+
+static bool owns_dir(void *data)
+{
+	const struct driver *driver = data;
+
+	return store_has_directories(driver->store);
 }
 
 /* Old values are as private as present ones. */
@@ -42,6 +50,7 @@ struct undo_log *driver_open_undo_log(struct driver *driver)
 		.size_max = config->size_max > 0 ? (uint64_t)config->size_max : 0,
 		.memory_size = memory_limit_of_process(driver->config->memory_mib_max),
 		.notify = wake_loop,
+		.owns_dir = owns_dir,
 		.data = driver,
 	};
 

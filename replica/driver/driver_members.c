@@ -94,6 +94,11 @@ static void store_members(struct driver *driver, bool has_moved)
 	store_hurry_chore(driver->store, &files->chore);
 }
 
+void driver_store_members(struct driver *driver)
+{
+	store_members(driver, true);
+}
+
 /* ---- who is connected to ---- */
 
 static struct quorum_server *find(const struct driver_servers *servers, int64_t sid)

@@ -149,6 +149,7 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	driver_follow_log_level(driver);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->appended = 0;
+	driver_begin_log(driver);
 	store_scrub_start(driver->store, driver->config->data_check_interval_ms);
 	driver_plan_history(driver, !config_is_ensemble(driver->config));
 	return 0;

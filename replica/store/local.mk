@@ -21,11 +21,12 @@ replica_store_libstore_a_SOURCES = \
 	%D%/store_read_log.c \
 	%D%/store_reader.c %D%/store_reader.h \
 	%D%/store_recover.c %D%/store_recover.h \
-	%D%/store_repair.c %D%/store_repair.h \
+	%D%/store_repair.c %D%/store_repair.h %D%/store_repair_dir.c \
 	%D%/store_replace.c %D%/store_replace.h \
 	%D%/store_salvage_log.c %D%/store_salvage_log.h \
 	%D%/store_salvage_tree.c %D%/store_salvage_tree.h \
 	%D%/store_scrub.c %D%/store_scrub.h %D%/store_scrub_impl.h \
+	%D%/store_scrub_guard.c \
 	%D%/store_scrub_names.c \
 	%D%/store_scrub_pass.c \
 	%D%/store_segment.c %D%/store_segment.h \

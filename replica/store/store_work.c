@@ -360,6 +360,10 @@ static bool work_on_log(struct store *store)
 
 	if (!job)
 		return false;
+	if (!store_scrub_guard(store, STORE_LOG_WORKER)) {
+		store_job_free(job);
+		return false;
+	}
 	begun_us = usec_monotonic();
 	error = do_job(store, job, &why);
 	if (error) {
@@ -374,14 +378,14 @@ static bool work_on_log(struct store *store)
 
 /* ---- the tree worker ---- */
 
-/* A disk that is too full for it does no harm yet: the log goes on in the segment it has. */
+/* A full disk or a removed directory does no harm yet: the log goes on in the segment it has. */
 static int make_next(struct store *store, uint32_t generation, struct error *ret_error)
 {
 	int error = store_spare_make(&store->spare, &store->dir, generation, store->segment_size,
 				     ret_error);
 	enum store_next next = error ? STORE_NEXT_LACKING : STORE_NEXT_READY;
 
-	if (error && error != -ENOSPC)
+	if (error && error != -ENOSPC && !store_scrub_lacks_files(store))
 		return error;
 	store_lock(store);
 	if (generation == store->generation)
@@ -521,7 +525,7 @@ static bool work_on_tree(struct store *store)
 	has_failed = store->has_failed;
 	store->is_tree_busy = !has_failed;
 	store_unlock(store);
-	if (has_failed)
+	if (has_failed || !store_scrub_guard(store, STORE_TREE_WORKER))
 		return false;
 	has_worked = do_tree_task(store, &error, &why);
 	if (error)
