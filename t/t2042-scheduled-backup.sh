@@ -86,13 +86,56 @@ test_expect_success 'a server that has lost its data displaces no backup' - <<\E
 	stop_server server && rm -r server/data/* && start_zkfsd server &&
 	changes_nothing "the server is empty" &&
 	create /new && backup ZKFS_BACKUP_KEEP=1 2>err &&
-	test_grep "$third is kept" err && test -d "b/$second" && test -d "b/$third"
+	test_grep "$second is kept" err && test -d "b/$second" && test -d "b/$third"
 EOT
 
 test_expect_success 'a stopped server is backed up, and latest can be restored' - <<\EOT
 	stop_server server && backup && rm -r server/data/* &&
 	zkfsd --restore b/latest server/zoo.cfg && start_zkfsd server &&
 	zkcli -q -server "$server_addr" stat /new && stop_server server
+EOT
+
+# rotate CONFIG: the backup into the directory "kept" keeps one.
+rotate () {
+	backup ZKFS_BACKUP_CONFIG="$1/zoo.cfg" ZKFS_BACKUP_DIR=kept ZKFS_BACKUP_KEEP=1 && made=$(readlink kept/latest)
+}
+
+kept_are () {
+	test_equal "$* latest" "$(ls kept | xargs)"
+}
+
+# each COMMAND FIRST LAST: on the znodes /nFIRST to /nLAST.
+each () {
+	seq -f "$1 /n%g" "$2" "$3" | timeout 30 zkcli -q -e -server "$server_addr" >/dev/null
+}
+
+test_expect_success 'the backups of another server are not rotated' - <<\EOT
+	rotate server && foreign=$made &&
+	start_zkfsd second && each create 1 20 && rotate second && rotate second && kept_are "$foreign" "$made"
+EOT
+
+test_expect_success 'the last backup before a large deletion stays for 30 days, even if the tree grows again' - <<\EOT
+	each delete 1 10 && rotate second && full=$made && kept_are "$foreign" "$full" &&
+	each delete 11 16 && rotate second && each create 1 16 && rotate second && rotate second &&
+	kept_are "$foreign" "$full" "$made" &&
+	touch -d "29 days ago" "kept/$full"/zkfs-backup.* && rotate second && kept_are "$foreign" "$full" "$made" &&
+	touch -d "31 days ago" "kept/$full"/zkfs-backup.* && rotate second && kept_are "$foreign" "$made"
+EOT
+
+test_expect_success 'a tree that shrinks often keeps only its largest backups' - <<\EOT
+	full=$made && each delete 1 12 && rotate second && each delete 13 19 && rotate second &&
+	kept_are "$foreign" "$full" "$made" && rm -r "kept/$full"
+EOT
+
+test_expect_success 'a restored or recovered server goes on rotating' - <<\EOT
+	stop_server second && rm -r second/data/* && zkfsd --restore kept/latest second/zoo.cfg && rotate second &&
+	zkfsd --recover second/zoo.cfg && rotate second && kept_are "$foreign" "$made"
+EOT
+
+test_expect_success 'backups without a source stay for 30 days, and their newest for good' - <<\EOT
+	sed -i /^source/d kept/2*/zkfs-backup.record && unknown=$made &&
+	rotate second && rotate second && kept_are "$foreign" "$unknown" "$made" &&
+	touch -d "31 days ago" kept/2*/zkfs-backup.* && rotate second && kept_are "$unknown" "$made"
 EOT
 
 # Another user may be unable to enter the build directory.
@@ -133,11 +176,13 @@ test_expect_success ROOT,MOUNT_NAMESPACE "old backups make way for a new one on 
 EOT
 
 test_expect_success ROOT,MOUNT_NAMESPACE 'an empty, older or damaged server costs no backup when space is short' - <<\EOT
-	rm small/filler &&
+	rm small/filler && sed -i.saved /^source/d b/2*/zkfs-backup.record &&
 	start_zkfsd young "dataDir=$PWD/small/other" "dataLogDir=$PWD/small/log" &&
 	leave_free 14000 && changes_nothing "the server is empty" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
 	leave_free 8000 && changes_nothing "the server is empty" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
 	create /young && changes_nothing "a lower zxid" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
+	for saved in b/2*/*.saved; do mv "$saved" "${saved%.saved}" || return 1; done &&
+	changes_nothing "space that the server needs" ZKFS_BACKUP_CONFIG=young/zoo.cfg &&
 	create /still-serving && stop_server young &&
 	cp small/data/zkfs-1/state.db . && truncate -s 100 small/data/zkfs-1/state.db &&
 	leave_free 15000 && changes_nothing "the backup failed" &&
@@ -160,7 +205,7 @@ test_expect_success ROOT,MOUNT_NAMESPACE 'no backup is removed in vain, or if it
 	printf '%s\n' "dataDir=$PWD/server/data" "dataLogDir=$PWD/small/data" clientPort=0 >log.cfg &&
 	leave_free 1000 && changes_nothing "space that the server needs" ZKFS_BACKUP_CONFIG=log.cfg &&
 	truncate -s 100 b/latest/zkfs-1/state.db &&
-	leave_free 10000 && changes_nothing "latest could not be verified"
+	leave_free 10000 && changes_nothing "the latest backup,"
 EOT
 
 test_expect_success ROOT,MOUNT_NAMESPACE 'backups may fill a disk that the server does not use' - <<\EOT
