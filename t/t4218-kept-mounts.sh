@@ -97,7 +97,8 @@ upgrade_unit () {
 		esac
 	END
 	printf '#!/bin/sh\necho server >>"%s"\n' "$PWD/unit/calls" >unit/zkServer.sh &&
-	chmod +x unit/systemctl unit/zkServer.sh &&
+	echo "#!/bin/sh" | tee unit/zkfsd >unit/zkEnv.sh &&
+	chmod +x unit/systemctl unit/zkServer.sh unit/zkfsd &&
 	PATH=$PWD/unit:$PATH unshare -m sh -ec 'mount -n -t tmpfs none /run; mkdir -p /run/systemd/system
 		test ! -e "$1" || mount -n --bind /dev/null "$1"; "$0"' \
 		"$srcdir/scripts/after-upgrade" /usr/sbin/policy-rc.d
