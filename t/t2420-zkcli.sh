@@ -125,11 +125,10 @@ create -c -e /o/ce v
 create -t 0 /o/ttl v
 create -q /o/q
 create /o/acl d junk
-create /o/acl d world:anyone:r extra more
+create /o/acl d world:anyone:r
 create "/o/with space" "a  b"
 create '/o/single' 'c d'
 get relative
-get /o extra words
 get "/o/with space"
 set -v 77 /o v
 set -s /o "v w"
@@ -168,7 +167,6 @@ delquota -x /o
 delquota /nope
 delquota /o
 addauth
-whoami extra
 addWatch -m nonsense /o
 removewatches
 ls -w -R /o
@@ -176,12 +174,10 @@ removewatches /o/b -c
 removewatches /o -d -l
 removewatches /o/b -c -d
 config -z
-config extra
 reconfig -add
 reconfig -remove x -members a
 reconfig -v 1
 version -x
-history extra
 redo 9999
 deleteall /o
 nonsense
@@ -192,8 +188,8 @@ ls /
 quit
 EOT
 
-test_expect_success "a script of every command runs, and has the last one's status" - <<\EOT
-	zkcli <script >ours 2>ours.err &&
+test_expect_success "a script of every command runs, and has the first failure's status" - <<\EOT
+	{ zkcli <script >ours 2>ours.err; test $? = 1; } &&
 	cat ours ours.err &&
 	test_grep "^Created /t/s-0000000002$" ours.err &&
 	test_grep "^WatchedEvent state:SyncConnected type:NodeDataChanged path:/t zxid: " ours &&

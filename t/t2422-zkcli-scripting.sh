@@ -76,8 +76,40 @@ test_expect_success 'comments are skipped, and -e stops at the first failure' - 
 	test_grep "^Node does not exist: /missing" err &&
 	! grep "not found" err &&
 	test_status 1 zkcli stat /after &&
-	zkcli <commands &&
+	test_status 1 zkcli <commands &&
 	zkcli stat /after
+EOT
+
+test_expect_success 'a script has the status of its first failure, also of a command that was not sent' - <<\EOT
+	printf '%s\n' nonsense "get /missing" "get /after" quit | test_status 127 zkcli &&
+	printf '%s\n' close "create /unsent" | test_status 1 zkcli
+EOT
+
+test_expect_success 'no command drops an operand, or a part of an ACL' - <<\EOT
+	zkcli create /kept old && zkcli stat /kept >before &&
+	"$builddir/zkcli" --help | sed -n 's/^    \([a-zA-Z]*\) .*/\1/p' >names && test_grep deleteall names &&
+	for name in $(cat names) exit ls2 rmr
+	do
+		case $name in setquota) option="-n 1" ;; *) option= ;; esac &&
+		test_fails_with "$name " zkcli $name $option /kept 0 0 0 </dev/null || return 1
+	done &&
+	for line in "set -v 0 /kept hello world" "delete -v 0 /kept /after" "deleteall /kept /after" \
+		"setAcl /kept world:anyone:r world:anyone:w" "create -i /new world:anyone:r more" "get /kept /after" \
+		"ls /kept /after" "stat /kept /after" "close now" "setAcl /kept world:anyone:r,junk" \
+		"setAcl /kept world:anyone:rx" "create /new data world:anyone:r,junk"
+	do
+		test_status 1 zkcli $line </dev/null || return 1
+	done &&
+	zkcli stat /kept | test_cmp before - && test_status 1 zkcli stat /new && zkcli get /kept true
+EOT
+
+test_expect_success 'after a failed connect, nothing goes to the former server' - <<\EOT
+	for line in "connect 127.0.0.1:1/test/" "connect 127.0.0.1:1 127.0.0.1:2" "connect -x" 'connect "127.0.0.1:1'
+	do
+		printf '%s\n' "$line" "delete /kept" quit >commands && test_status 1 zkcli <commands &&
+		test_status 1 timeout 30 script -qec "TERM=dumb '$builddir/zkcli' -q -server $server_addr" /dev/null \
+			<commands >out && test_grep "Not connected" out && zkcli stat /kept || return 1
+	done
 EOT
 
 test_expect_success 'SIGPIPE ends zkcli quietly when its output has no reader' - <<\EOT

@@ -80,7 +80,11 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .operands_max = 1,
 	 .run = command_add_watch},
-	{.name = "addauth", .usage = "scheme auth", .operands_min = 1, .run = command_addauth},
+	{.name = "addauth",
+	 .usage = "scheme auth",
+	 .operands_min = 1,
+	 .operands_max = 2,
+	 .run = command_addauth},
 	{.name = "close", .usage = "", .run = command_close},
 	{.name = "compare",
 	 .usage = "[path]",
@@ -91,29 +95,39 @@ const struct command commands[] = {
 	 .usage = "[-c] [-w] [-s]",
 	 .options = options_config,
 	 .run = command_config},
-	{.name = "connect", .usage = "host:port", .run = command_connect, .is_local = true},
+	{.name = "connect",
+	 .usage = "host:port",
+	 .operands_max = 1,
+	 .run = command_connect,
+	 .is_local = true},
 	{.name = "create",
 	 .usage = "[-s] [-e] [-c] [-t ttl] path [data] [acl]",
 	 .options = options_create,
 	 .operands_min = 1,
+	 .operands_max = 3,
+	 .instead_of_operand = "i",
 	 .run = command_create,
 	 .writes = true},
 	{.name = "delete",
 	 .usage = "[-v version] path",
 	 .options = options_delete,
 	 .operands_min = 1,
+	 .operands_max = 2,
+	 .instead_of_operand = "v",
 	 .run = command_delete,
 	 .writes = true},
 	{.name = "deleteall",
 	 .usage = "path [-b batch size]",
 	 .options = options_deleteall,
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_deleteall,
 	 .writes = true},
 	{.name = "delquota",
 	 .usage = "[-n|-b|-N|-B] path",
 	 .options = options_delquota,
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_delquota,
 	 .writes = true},
 	{.name = "digest",
@@ -142,17 +156,24 @@ const struct command commands[] = {
 		    " -x   Output data in hexdump format\n",
 	 .options = options_get,
 	 .operands_min = 1,
+	 .operands_max = 2,
+	 .has_watch_operand = true,
 	 .run = command_get},
 	{.name = "getAcl",
 	 .usage = "[-s] path",
 	 .options = options_get_acl,
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_get_acl},
 	{.name = "getAllChildrenNumber",
 	 .usage = "path",
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_get_all_children_number},
-	{.name = "getEphemerals", .usage = "path", .run = command_get_ephemerals},
+	{.name = "getEphemerals",
+	 .usage = "path",
+	 .operands_max = 1,
+	 .run = command_get_ephemerals},
 	{.name = "handover",
 	 .usage = "[id]",
 	 .operands_max = 1,
@@ -167,7 +188,11 @@ const struct command commands[] = {
 	 .is_offline = true,
 	 .is_extension = true},
 	{.name = "history", .usage = "", .run = command_history, .is_local = true},
-	{.name = "listquota", .usage = "path", .operands_min = 1, .run = command_listquota},
+	{.name = "listquota",
+	 .usage = "path",
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_listquota},
 	{.name = "log",
 	 .usage = "[-R] [-p] [-n count] [--since when] [--json] path",
 	 .options = options_log,
@@ -175,20 +200,26 @@ const struct command commands[] = {
 	 .operands_max = 1,
 	 .run = command_log,
 	 .is_extension = true},
-	{.name = "ls", .usage = "[-s] [-w] [-R] path", .options = options_ls, .run = command_ls},
+	{.name = "ls",
+	 .usage = "[-s] [-w] [-R] path",
+	 .options = options_ls,
+	 .operands_max = 2,
+	 .has_watch_operand = true,
+	 .run = command_ls},
 	{.name = "ls2",
 	 .usage = "path [watch]",
 	 .options = options_ls,
 	 .operands_min = 1,
+	 .operands_max = 2,
+	 .has_watch_operand = true,
 	 .run = command_ls2,
 	 .instead = "'ls2' has been deprecated. Please use 'ls [-s] path' instead."},
-	{.name = "multi",
-	 .usage = "",
-	 .operands_max = COMMAND_HAS_NONE,
-	 .run = command_multi,
-	 .writes = true,
-	 .is_extension = true},
-	{.name = "printwatches", .usage = "on|off", .run = command_printwatches, .is_local = true},
+	{.name = "multi", .usage = "", .run = command_multi, .writes = true, .is_extension = true},
+	{.name = "printwatches",
+	 .usage = "on|off",
+	 .operands_max = 1,
+	 .run = command_printwatches,
+	 .is_local = true},
 	{.name = "quit", .usage = "", .run = command_quit, .is_local = true},
 	{.name = "reconfig",
 	 .usage = "[-s] [-v version] [[-file path] | [-members serverID=host:port1:port2;port3"
@@ -197,11 +228,16 @@ const struct command commands[] = {
 	 .options = options_reconfig,
 	 .run = command_reconfig,
 	 .writes = true},
-	{.name = "redo", .usage = "cmdno", .run = command_redo, .is_local = true},
+	{.name = "redo",
+	 .usage = "cmdno",
+	 .operands_max = 1,
+	 .run = command_redo,
+	 .is_local = true},
 	{.name = "removewatches",
 	 .usage = "path [-c|-d|-a] [-l]",
 	 .options = options_removewatches,
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_removewatches},
 	{.name = "revert",
 	 .usage = "[-n] [--missing] [--exclude path]... [--force] path when",
@@ -216,6 +252,7 @@ const struct command commands[] = {
 	 .usage = "path",
 	 .options = options_deleteall,
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_deleteall,
 	 .writes = true,
 	 .instead = "The command 'rmr' has been deprecated. Please use 'deleteall' instead."},
@@ -226,12 +263,15 @@ const struct command commands[] = {
 		    " -v <arg>   Set with an expected version\n",
 	 .options = options_set,
 	 .operands_min = 1,
+	 .operands_max = 3,
+	 .instead_of_operand = "v",
 	 .run = command_set,
 	 .writes = true},
 	{.name = "setAcl",
 	 .usage = "[-s] [-v version] [-R] path acl",
 	 .options = options_set_acl,
 	 .operands_min = 2,
+	 .operands_max = 2,
 	 .run = command_set_acl,
 	 .writes = true},
 	{.name = "setquota",
@@ -240,6 +280,7 @@ const struct command commands[] = {
 	 .choice = "[-n num soft quota, -b bytes soft quota, -N num hard quota, -B bytes hard "
 		   "quota]",
 	 .operands_min = 1,
+	 .operands_max = 1,
 	 .run = command_setquota,
 	 .writes = true},
 	{.name = "shed",
@@ -252,23 +293,27 @@ const struct command commands[] = {
 	 .usage = "[-w] path",
 	 .options = options_stat,
 	 .operands_min = 1,
+	 .operands_max = 2,
+	 .has_watch_operand = true,
 	 .run = command_stat},
 	{.name = "status",
 	 .usage = "[--json]",
 	 .options = options_status,
-	 .operands_max = COMMAND_HAS_NONE,
 	 .run = command_status,
 	 .is_local = true,
 	 .is_offline = true,
 	 .is_extension = true},
-	{.name = "sync", .usage = "path", .operands_min = 1, .run = command_sync},
+	{.name = "sync",
+	 .usage = "path",
+	 .operands_min = 1,
+	 .operands_max = 1,
+	 .run = command_sync},
 	{.name = "top",
 	 .usage = "[-n rows]",
 	 .options = options_top,
-	 .operands_max = COMMAND_HAS_NONE,
 	 .run = command_top,
 	 .is_extension = true},
-	{.name = "version", .usage = "", .operands_max = COMMAND_HAS_NONE, .run = command_version},
+	{.name = "version", .usage = "", .run = command_version},
 	{.name = "whoami", .usage = "", .run = command_whoami},
 	{.name = NULL},
 };
@@ -300,11 +345,22 @@ int command_fail_usage(struct shell *shell, const struct command *command)
 	return shell_fail(shell, "%s %s", command->name, command->usage);
 }
 
+/* ZooKeeper 3.4 took any word for this, so a second path would be dropped. */
+static bool asks_for_watch(const char *word)
+{
+	return strcmp(word, "watch") == 0 || strcmp(word, "true") == 0 || strcmp(word, "1") == 0;
+}
+
 static bool has_too_many(const struct command *command, const struct arguments *arguments)
 {
-	if (command->operands_max == COMMAND_HAS_NONE)
-		return arguments->count > 0;
-	return command->operands_max && arguments->count > (size_t)command->operands_max;
+	size_t count_max = command->operands_max;
+
+	if (command->instead_of_operand && arguments_have(arguments, command->instead_of_operand))
+		count_max--;
+	if (command->has_watch_operand && arguments->count > 1 &&
+	    !asks_for_watch(arguments->operands[1]))
+		return true;
+	return arguments->count > count_max;
 }
 
 static bool is_write(const struct command *command, const struct arguments *arguments)
@@ -358,6 +414,7 @@ static int run_found(struct shell *shell, const struct command *command, const s
 int command_run(struct shell *shell, const struct words *words)
 {
 	const struct command *command = command_named(words->items[0]);
+	int status;
 
 	if (!command) {
 		print_help(shell);
@@ -368,11 +425,14 @@ int command_run(struct shell *shell, const struct words *words)
 	if (!command->is_local && (!shell->session || !session_is_alive(shell->session))) {
 		buf_append_text(&shell->out, "Not connected\n");
 		shell_print(shell);
-		return shell->settings->stops_at_failure ? SHELL_FAILED : SHELL_OK;
+		return SHELL_FAILED;
 	}
 	if (command->instead && *command->instead)
 		(void)shell_fail(shell, "%s", command->instead);
-	return run_found(shell, command, words);
+	status = run_found(shell, command, words);
+	if (status != SHELL_OK && command->run == command_connect)
+		shell_leave_servers(shell);
+	return status;
 }
 
 /* ---- what they share ---- */

@@ -11,8 +11,6 @@
  */
 typedef int command_function(struct shell *shell, const struct arguments *arguments);
 
-enum { COMMAND_HAS_NONE = -1 };
-
 struct command {
 	const char *name;
 	const char *usage;   /* behind the name */
@@ -20,7 +18,9 @@ struct command {
 	const struct option *options;
 	const char *choice; /* one of the options is needed: what they are; or NULL */
 	size_t operands_min;
-	int operands_max; /* 0: any number; COMMAND_HAS_NONE */
+	size_t operands_max;
+	const char *instead_of_operand; /* With this option, the maximum is one less; or NULL. */
+	bool has_watch_operand;         /* The second operand is the old form of -w. */
 	command_function *run;
 	bool writes;         /* It can change the tree or the ensemble, */
 	const char *dry_run; /* except with this option; or NULL */
@@ -79,7 +79,7 @@ int command_read_input(struct shell *shell, struct buf *ret_input);
  */
 bool command_version_option(struct shell *shell, const char *text, int32_t *ret_version);
 
-/* "world:anyone:r,..." as Apache's shell takes it: what can't be read is said, and left out. */
+/* "world:anyone:r,..." as Apache's shell takes it: if an entry can't be read, the ACL is empty. */
 void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 		  struct zk_acls *ret_acls);
 

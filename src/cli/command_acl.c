@@ -10,6 +10,7 @@
 
 /* ---- an ACL as text ---- */
 
+/* Return -1 for an unknown letter. */
 static int32_t read_perms(struct shell *shell, const char *at, const char *end)
 {
 	static const struct {
@@ -26,10 +27,11 @@ static int32_t read_perms(struct shell *shell, const char *at, const char *end)
 
 		while (i < sizeof(letters) / sizeof(letters[0]) && letters[i].letter != *at)
 			i++;
-		if (i < sizeof(letters) / sizeof(letters[0]))
-			perms |= letters[i].perm;
-		else
+		if (i == sizeof(letters) / sizeof(letters[0])) {
 			(void)shell_fail(shell, "Unknown perm type: %c", *at);
+			return -1;
+		}
+		perms |= letters[i].perm;
 	}
 	return perms;
 }
@@ -51,13 +53,14 @@ static bool read_entry(struct shell *shell, const char *at, const char *end, str
 		.id = bytes_of(first + 1, (size_t)(last - first - 1)),
 	};
 	zk_acl_write(encoded, &acl);
-	return true;
+	return acl.perms >= 0;
 }
 
 /* Ids with commas (x509) are understood where all of the text is right. */
 void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 		  struct zk_acls *ret_acls)
 {
+	bool is_whole = true;
 	int32_t count = 0;
 
 	if (zk_acls_parse(text, encoded, ret_acls) == 0)
@@ -65,10 +68,13 @@ void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 	for (const char *at = text; *at;) {
 		const char *end = strchrnul(at, ',');
 
-		count += read_entry(shell, at, end, encoded);
+		is_whole &= read_entry(shell, at, end, encoded);
+		count++;
 		at = *end ? end + 1 : end;
 	}
-	*ret_acls = (struct zk_acls){.count = count, .encoded = buf_bytes(encoded)};
+	*ret_acls = (struct zk_acls){0};
+	if (is_whole)
+		*ret_acls = (struct zk_acls){.count = count, .encoded = buf_bytes(encoded)};
 }
 
 /* ---- the commands ---- */

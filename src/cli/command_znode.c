@@ -44,7 +44,7 @@ static int read_path(struct shell *shell, build_function *build, const char *pat
 	return ask(shell, &request, path, answer);
 }
 
-/* Before 3.5 it was `get path watch`, whatever the second word was. */
+/* Before 3.5 it was `get path watch`. */
 static bool wants_watch(struct shell *shell, const struct arguments *arguments, const char *old,
 			const char *now)
 {

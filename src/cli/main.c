@@ -53,10 +53,12 @@ static void prompt(struct shell *shell)
 	fflush(stdout);
 }
 
+/* A script ends with the status of its first failure. */
 static void run_input(struct shell *shell)
 {
 	struct input input = {0};
 	enum input_result result = INPUT_LINE;
+	int first_status = SHELL_OK;
 
 	while (!shell->is_ended && (result == INPUT_LINE || result == INPUT_TOO_LONG)) {
 		struct bytes line;
@@ -72,9 +74,13 @@ static void run_input(struct shell *shell)
 						   INPUT_LINE_SIZE_MAX);
 		else if (result == INPUT_ERROR)
 			shell->status = shell_fail(shell, "zkcli: standard input can't be read");
+		if (first_status == SHELL_OK)
+			first_status = shell->status;
 		if (shell->status != SHELL_OK && shell->settings->stops_at_failure)
 			break;
 	}
+	if (!isatty(STDIN_FILENO))
+		shell->status = first_status;
 	input_release(&input);
 }
 

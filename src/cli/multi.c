@@ -51,7 +51,7 @@ static int add_check(struct shell *shell, const struct arguments *arguments)
 	return SHELL_OK;
 }
 
-/* By themselves, the commands ignore surplus operands, or take one for a version. */
+/* By themselves, the commands take a surplus operand for a version. */
 static int add_command(struct shell *shell, const struct command *command, size_t operands_max,
 		       const struct words *words)
 {

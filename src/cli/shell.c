@@ -256,9 +256,6 @@ int shell_connect(struct shell *shell, const char *server)
 	struct zk_servers servers;
 	int status = server ? change_servers(shell, server) : SHELL_OK;
 
-	/* The next commands of a script are not meant for the former servers. */
-	if (status == SETTINGS_INVALID)
-		shell->is_ended = true;
 	if (status == SHELL_OK)
 		status = parse_servers(shell, shell->server, &servers);
 	if (status != SHELL_OK)
@@ -277,6 +274,14 @@ int shell_connect(struct shell *shell, const char *server)
 	if (status != SHELL_OK)
 		explain_setup(shell);
 	return status;
+}
+
+void shell_leave_servers(struct shell *shell)
+{
+	if (!isatty(STDIN_FILENO))
+		shell->is_ended = true;
+	else if (session_is_alive(shell->session))
+		session_close(shell->session);
 }
 
 /* ---- lines ---- */
@@ -326,6 +331,16 @@ bool shell_is_comment(struct bytes line)
 	return at < bytes_size(line) && text[at] == '#';
 }
 
+static bool is_connect(struct bytes line)
+{
+	char *text = bytes_dup(line);
+	char word[sizeof("connect ")] = "";
+	bool is_so = sscanf(text, "%8s", word) == 1 && strcmp(word, "connect") == 0;
+
+	free(text);
+	return is_so;
+}
+
 void shell_run_line(struct shell *shell, struct bytes line)
 {
 	struct words words;
@@ -336,6 +351,8 @@ void shell_run_line(struct shell *shell, struct bytes line)
 		return;
 	if (words_parse(&words, line, &why) < 0) {
 		shell->status = shell_fail(shell, "%s", why.text);
+		if (is_connect(line))
+			shell_leave_servers(shell);
 	} else if (words.count == 0) {
 		return;
 	}

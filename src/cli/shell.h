@@ -57,6 +57,11 @@ int shell_check_servers(struct shell *shell, const char *server);
 
 /* End the session there is, and begin one with these servers; NULL: with the same. A status. */
 int shell_connect(struct shell *shell, const char *server);
+/*
+ * A connect has failed, and the next lines are not meant for the former servers. A script ends. A
+ * terminal loses its session, because its lines may have been pasted.
+ */
+void shell_leave_servers(struct shell *shell);
 
 bool shell_is_comment(struct bytes line);
 /* Run a line, and remember it. */
