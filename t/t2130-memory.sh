@@ -142,4 +142,21 @@ test_expect_success '... for unfinished requests, and for events that it does no
 	stop_zkfsd small
 '
 
+test_expect_success 'the kernel holds little output for a client that does not read' - <<\EOT
+	start_zkfsd unread && greedy "$server_port" <<-\END && stop_zkfsd unread
+	import os
+	def queued():
+	    with open("/proc/net/tcp") as four, open("/proc/net/tcp6") as six:
+	        rows = [line.split() for line in list(four) + list(six)]
+	    return max(int(row[4].split(":")[0], 16) for row in rows if row[1].endswith(":%04X" % port))
+	writer, reader = Session(), Session()
+	writer.do(create(b"/big", os.urandom(1000000)))
+	reader.ask(*[read(GET_DATA, b"/big")] * 5)
+	wait_until(lambda: queued() > 0)
+	for number in range(20):
+	    writer.do(create(b"/turn%d" % number, b""))
+	    assert queued() < 512 * 1024, queued()
+	END
+EOT
+
 test_done

@@ -14,6 +14,8 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
+enum { UNSENT_SIZE_MAX = 64 << 10 };
+
 #ifndef TCP_RTO_MAX_MS
 #define TCP_RTO_MAX_MS 44 /* Linux 6.15; the C library may be older than the kernel */
 #endif
@@ -267,11 +269,27 @@ static void read_peer_address(struct conn *conn)
 	}
 }
 
+/*
+ * The kernel would take megabytes for a peer that does not read, and charge them to our cgroup. So
+ * output waits in our own memory, where the budget counts it. Data in flight is not limited.
+ */
+static void limit_unsent(struct conn *conn)
+{
+	const int size = UNSENT_SIZE_MAX;
+	uv_os_fd_t fd;
+
+	/* Without the option, the connection works as well. */
+	if (uv_fileno((uv_handle_t *)&conn->tcp, &fd) == 0)
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &size, sizeof(size));
+}
+
 void conn_open(struct conn *conn)
 {
 	conn->number = ++conn->loop->conn_count;
 	read_peer_address(conn);
 	(void)uv_tcp_nodelay(&conn->tcp, 1); /* fails only where the next read fails too */
+	if (conn->options.budget)
+		limit_unsent(conn);
 	if (conn->options.tls)
 		conn_secure(conn);
 	else
