@@ -56,7 +56,7 @@ test_expect_success TMPFS 'the full disk of a leader is shown, also after the le
 	mkdir small && mount -t tmpfs -o size=128m none small && cp -a 3/data/. small &&
 	sed -i "s|^dataDir=.*|dataDir=$PWD/small|" 3/zoo.cfg &&
 	start_member zkfsd 3 && hand_over 3 &&
-	! says "Server 3: The disk is nearly full" &&
+	! says "Server 3: The disk is nearly full" && soon_says 1 "Server 3: dataDir is not durable" &&
 	fallocate -l "$(($(df -k --output=avail small | tail -n 1) - 4096))K" small/filler &&
 	soon_says 1 "Server 3: The disk is nearly full" &&
 	soon_says 2 "Server 3: The disk is nearly full" &&
@@ -108,6 +108,16 @@ test_expect_success 'a server warns when its clients use most of its descriptors
 	command = [args[0], "-server", args[1], "status", "--json"]
 	wait_until(lambda: b'"kind": "descriptors"' in subprocess.check_output(command))
 	END
+EOT
+
+test_expect_success TMPFS '--check, the log and the status name a directory that is not durable' - <<\EOT
+	mkdir memory && mount -t ramfs none memory && test_when_finished "umount -l memory" &&
+	write_zoo_cfg volatile "dataLogDir=$PWD/memory/log" &&
+	"$builddir/zkfsd" --check volatile/zoo.cfg 2>err >/dev/null &&
+	test_grep "dataLogDir, $PWD/memory/log, is not durable" err &&
+	start_zkfsd volatile && test_grep "dataLogDir, .* is not durable" volatile/log &&
+	soon_says volatile "Dir is not durable" && test "$status" = 0 && stop_zkfsd volatile &&
+	case $(stat -fc %T .) in tmpfs | ramfs) ;; *) says "dataLogDir is not" && ! grep "dataDir," err ;; esac
 EOT
 
 test_done

@@ -90,9 +90,10 @@ struct admin_view {
 	const struct trend *trend;
 	const struct events *events;
 	int room_level;         /* of the fullest disk: 0, or how many marks are passed (room.h) */
-	bool has_replaced_tree; /* only in a checkup, as are the next three */
+	bool has_replaced_tree; /* only in a checkup, as are the next four */
 	bool has_damaged_files;
 	bool has_given_up_data;
+	const char *volatile_key;      /* It names a directory that is not durable; or NULL. */
 	int64_t unfragmented_size_max; /* the tree's limit, if the heap were not exhausted */
 	msec_t now_ms;                 /* in the time of server_connection_stats */
 	msec_t wall_ms;

@@ -74,6 +74,11 @@ static void look_at_disk(const struct warnings *warnings)
 		say(warnings, ENSEMBLE_KIND_SPACE,
 		    "The disk is nearly full, and the server stops when it "
 		    "can't write. Free some space, or enlarge the disk.");
+	if (view->volatile_key)
+		say(warnings, "not_durable",
+		    "%s is not durable: it is on tmpfs or ramfs, and a reboot loses the "
+		    "acknowledged writes in it. Move it to a disk.",
+		    view->volatile_key);
 	if (slowest_ms >= SLOW_SYNC_MS &&
 	    summary_count_recent(syncs, SLOW_SYNC_MS) >= SLOW_SYNCS_MIN)
 		say(warnings, "slow_disk",

@@ -16,6 +16,7 @@
 #include "replica/driver/driver_ports.h"
 #include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_room.h"
+#include "replica/driver/preflight.h"
 #include "replica/peers/peers_loopback.h"
 #include "replica/store/store_quarantine.h"
 #include "src/base/disk.h"
@@ -43,6 +44,7 @@ struct driver_checkup {
 	msec_t scan_due_ms;
 	uint64_t scan_ns; /* the time that the running pass has taken */
 	bool has_logged_loopback;
+	const char *volatile_key;
 	msec_t examined_ms;
 	enum growth_refusal_scope refusal_scope; /* at that time */
 	struct ensemble_warning logged_refusal;
@@ -288,6 +290,7 @@ static void examine(struct driver_checkup *checkup)
 	view.has_given_up_data =
 		standing_traits(store_state(driver->store)->standing).is_given_up ||
 		driver->repair->awaits_leader;
+	view.volatile_key = checkup->volatile_key;
 	view.unfragmented_size_max = find_unfragmented_size_max(driver);
 	peers_duplicates_warn(&driver->peers->duplicates, loop_now_ms(driver->loop), &result);
 	look_at_loopback(checkup, &result);
@@ -352,6 +355,7 @@ struct driver_checkup *driver_checkup_new(struct driver *driver)
 	struct driver_checkup *checkup = mem_zalloc(sizeof(*checkup));
 
 	checkup->driver = driver;
+	checkup->volatile_key = preflight_find_volatile(driver->config);
 	(void)uv_timer_init(&driver->loop->uv, &checkup->timer); /* always 0 */
 	checkup->timer.data = checkup;
 	(void)uv_timer_start(&checkup->timer, on_timer, 0, 0); /* it has a callback */

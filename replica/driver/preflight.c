@@ -31,18 +31,53 @@ static int try_directory(const char *path)
 	return eaccess(path, W_OK | X_OK) < 0 ? -errno : 0;
 }
 
-/* The nearest directory that exists, from the databases upwards, must be writable. */
-static int check_directory(const struct config *config, const char *key, const char *directory,
-			   struct error *ret_error)
+/* Return the nearest path that exists, from the databases upwards. The caller frees it. */
+static char *find_existing(const char *directory)
 {
 	char *path = data_dir_databases(directory);
 	struct stat file;
 	char *slash;
-	bool is_made;
-	int error;
 
 	while (lstat(path, &file) < 0 && (slash = strrchr(path, '/')) && path[1])
 		slash[slash == path] = '\0';
+	return path;
+}
+
+static bool is_in_memory(const char *directory)
+{
+	char *path = find_existing(directory);
+	struct statfs disk;
+	bool is_so = statfs(path, &disk) == 0 &&
+		     (disk.f_type == TMPFS_MAGIC || (uint32_t)disk.f_type == RAMFS_MAGIC);
+
+	free(path);
+	return is_so;
+}
+
+const char *preflight_find_volatile(const struct config *config)
+{
+	if (is_in_memory(config->data_dir))
+		return "dataDir";
+	return is_in_memory(config->data_log_dir) ? "dataLogDir" : NULL;
+}
+
+static void warn_if_in_memory(const char *key, const char *directory)
+{
+	if (is_in_memory(directory))
+		log_warn("store",
+			 "%s, %s, is not durable: it is on tmpfs or ramfs, and a reboot loses the "
+			 "acknowledged writes in it; move it to a disk",
+			 key, directory);
+}
+
+static int check_directory(const struct config *config, const char *key, const char *directory,
+			   struct error *ret_error)
+{
+	char *path = find_existing(directory);
+	struct stat file;
+	bool is_made;
+	int error;
+
 	error = try_directory(path);
 	is_made = strlen(path) >= strlen(directory);
 	if (error == -EACCES && !is_made && config->root_creates_dirs && eaccess(path, X_OK) == 0)
@@ -146,6 +181,9 @@ int preflight_check(struct loop *loop, const struct config *config, struct error
 				return error_set(ret_error, -EADDRINUSE,
 						 "%s: %s and %s are both %d", config->file,
 						 ports[k].key, ports[i].key, ports[i].number);
+	warn_if_in_memory("dataDir", config->data_dir);
+	if (strcmp(config->data_log_dir, config->data_dir) != 0)
+		warn_if_in_memory("dataLogDir", config->data_log_dir);
 	error = check_directory(config, "dataDir", config->data_dir, ret_error);
 	return error ? error
 		     : check_directory(config, "dataLogDir", config->data_log_dir, ret_error);

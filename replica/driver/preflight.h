@@ -11,7 +11,13 @@
  * The functions return 0 or a negative errno.
  */
 
-/* The directories can be made or written to, and no two of the server's ports collide. */
+/* Return the key of the first directory that is on tmpfs or ramfs, or NULL. */
+const char *preflight_find_volatile(const struct config *config);
+
+/*
+ * The directories can be made or written to, and no two of the server's ports collide. A directory
+ * that is not durable is logged.
+ */
 int preflight_check(struct loop *loop, const struct config *config, struct error *ret_error);
 
 /*
