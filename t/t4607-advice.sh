@@ -160,7 +160,7 @@ EOT
 test_expect_success 'a renamed directory: rename it back, and do not blame the disk' '
 	mv 1/data 1/renamed && soon_says 2 "If a directory was renamed, rename it back" &&
 	mv 1/renamed 1/data &&
-	wait_for 90 "status_at 2 && says \"Server 1: Files\" && says \"written them again\"" &&
+	wait_for 90 "status_at 2 && ! says \"Server 1: Files\"" &&
 	! says "Server 1: The server has repaired" && kill_member 1 && launch_member zkfsd 1 && is_well
 '
 

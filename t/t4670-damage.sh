@@ -52,7 +52,7 @@ test_expect_success 'a single server repairs a bad bit while it serves, and keep
 	"$zkcli" -q -server "$server_addr" get "/zookeeper/at/$before/n1000" | grep value-1000-
 EOT
 
-test_expect_success 'the fourth damage in a day is reported and not repaired' - <<\EOT
+test_expect_success 'the fourth damage in a day is reported, and not repaired before the stop' - <<\EOT
 	damage text one/data/zkfs-1/tree.*.db value-1000- &&
 	wait_for 60 'test "$(grep -c "was repaired" one/log)" = 2' && passes_again one &&
 	for round in 2 3
@@ -63,7 +63,7 @@ test_expect_success 'the fourth damage in a day is reported and not repaired' - 
 	soon_says one "were removed, renamed or replaced, and the log" &&
 	page_at one /metrics && test_grep "^zkfs_data_damaged 1" page &&
 	test_grep "^zkfs_data_repairs 3" page &&
-	stop_zkfsd one
+	stop_zkfsd one && "$builddir/zkfsd" --verify one/zoo.cfg
 EOT
 
 # The -wal and -shm files of a database may go away by themselves, after the shell has listed them.

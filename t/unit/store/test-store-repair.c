@@ -468,9 +468,10 @@ static void test_a_lost_directory_is_not_repaired(void **state)
 
 	assert_int_equal(rename(path, aside), 0);
 	assert_int_equal(scrub(world), -EBADMSG);
-	assert_int_equal(store_repair_begin(world->store, &world->why), -ENOENT);
+	assert_int_equal(store_repair_begin(world->store, &world->why), -EBADMSG);
+	assert_int_equal(store_repair_directories(world->store, &world->why), -ESTALE);
 	assert_int_equal(mkdir(path, 0700), 0);
-	assert_int_equal(store_repair_begin(world->store, &world->why), -ESTALE);
+	assert_int_equal(store_repair_directories(world->store, &world->why), -ESTALE);
 	assert_int_equal(rename(aside, path), 0);
 	assert_int_equal(scrub(world), 0);
 	free(aside);
