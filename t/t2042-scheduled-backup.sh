@@ -101,7 +101,7 @@ rotate () {
 }
 
 kept_are () {
-	test_equal "$* latest" "$(ls kept | xargs)"
+	test_equal "$* latest" "$(cd kept && echo *)"
 }
 
 # each COMMAND FIRST LAST: on the znodes /nFIRST to /nLAST.

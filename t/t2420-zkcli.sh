@@ -282,7 +282,7 @@ test_expect_success 'bad input is told, and the next line runs' - <<\EOT
 		printf "create /bad \"\377\033[1m\"\n\n   \n"
 		echo "get /bad"
 		printf "delete /bad"
-	} | zkcli -q >out 2>err &&
+	} | test_status 1 zkcli -q >out 2>err &&
 	cat err &&
 	test_grep "^a quote is opened and not closed: nothing was done$" err &&
 	test_grep "^a command must not contain zero bytes$" err &&
@@ -318,7 +318,7 @@ test_expect_success 'a server that is not there, or goes, ends no shell and is t
 	test_equal "[zookeeper]" "$(cat late)" &&
 	printf "ls /zookeeper\nquit\n" >&7 &&
 	exec 7>&- &&
-	wait "$shell" &&
+	test_status 1 wait "$shell" &&
 	test_grep "^\[config, quota\]$" out
 EOT
 

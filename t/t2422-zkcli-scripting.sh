@@ -86,29 +86,29 @@ test_expect_success 'a script has the status of its first failure, also of a com
 EOT
 
 test_expect_success 'no command drops an operand, or a part of an ACL' - <<\EOT
-	zkcli create /kept old && zkcli stat /kept >before &&
+	zkcli create /whole old && zkcli stat /whole >before &&
 	"$builddir/zkcli" --help | sed -n 's/^    \([a-zA-Z]*\) .*/\1/p' >names && test_grep deleteall names &&
 	for name in $(cat names) exit ls2 rmr
 	do
 		case $name in setquota) option="-n 1" ;; *) option= ;; esac &&
-		test_fails_with "$name " zkcli $name $option /kept 0 0 0 </dev/null || return 1
+		test_fails_with "$name " zkcli $name $option /whole 0 0 0 </dev/null || return 1
 	done &&
-	for line in "set -v 0 /kept hello world" "delete -v 0 /kept /after" "deleteall /kept /after" \
-		"setAcl /kept world:anyone:r world:anyone:w" "create -i /new world:anyone:r more" "get /kept /after" \
-		"ls /kept /after" "stat /kept /after" "close now" "setAcl /kept world:anyone:r,junk" \
-		"setAcl /kept world:anyone:rx" "create /new data world:anyone:r,junk"
+	for line in "set -v 0 /whole hello world" "delete -v 0 /whole /after" "deleteall /whole /after" \
+		"setAcl /whole world:anyone:r world:anyone:w" "create -i /new world:anyone:r more" "get /whole /after" \
+		"ls /whole /after" "stat /whole /after" "close now" "setAcl /whole world:anyone:r,junk" \
+		"setAcl /whole world:anyone:rx" "create /new data world:anyone:r,junk"
 	do
 		test_status 1 zkcli $line </dev/null || return 1
 	done &&
-	zkcli stat /kept | test_cmp before - && test_status 1 zkcli stat /new && zkcli get /kept true
+	zkcli stat /whole | test_cmp before - && test_status 1 zkcli stat /new && zkcli get /whole true
 EOT
 
 test_expect_success 'after a failed connect, nothing goes to the former server' - <<\EOT
 	for line in "connect 127.0.0.1:1/test/" "connect 127.0.0.1:1 127.0.0.1:2" "connect -x" 'connect "127.0.0.1:1'
 	do
-		printf '%s\n' "$line" "delete /kept" quit >commands && test_status 1 zkcli <commands &&
+		printf '%s\n' "$line" "delete /whole" quit >commands && test_status 1 zkcli <commands &&
 		test_status 1 timeout 30 script -qec "TERM=dumb '$builddir/zkcli' -q -server $server_addr" /dev/null \
-			<commands >out && test_grep "Not connected" out && zkcli stat /kept || return 1
+			<commands >out && test_grep "Not connected" out && zkcli stat /whole || return 1
 	done
 EOT
 

@@ -93,6 +93,12 @@ test_expect_success 'a member is removed, restarts without a vote, and can be ad
 	all_have_voters '1 2 3 4 5' "$members"
 EOT
 
+test_expect_success 'a member whose dataDir is emptied while it runs stores the members again' - <<\EOT
+	stored=$(newest_in /mnt/2) && { rm -rf /mnt/2/* || rm -rf /mnt/2/*; } &&
+	wait_for 30 'grep "was repaired" 2/log' && test -s "$stored" &&
+	kill_member 2 && start_member zkfsd 2 && all_have_voters '1 2 3 4 5' "$members"
+EOT
+
 test_expect_success 'a removed server does not pass its own line to a member that missed the removal' - <<\EOT
 	stop 2 &&
 	reconfigure 1 '' 3 &&

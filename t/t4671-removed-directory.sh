@@ -151,7 +151,7 @@ test_expect_success FUSE 'an embedded server repairs its directory' '
 '
 
 test_expect_success 'a leader, a follower and an observer repair dataDir and myid under load' - <<\EOT
-	make_watched 4 && sed -i '/^server\.4=/s/=\([^;]*\)/=\1:observer/; s/:participant:observer/:observer/' [1-4]/zoo.cfg &&
+	observers=4 && make_watched 4 reconfigEnabled=true &&
 	start_member zkfsd 1 2 3 4 && test_equal observer "$(mode_of 4)" && start_load 4 &&
 	for at in $(leader) $(a_follower) 4
 	do
@@ -162,7 +162,22 @@ test_expect_success 'a leader, a follower and an observer repair dataDir and myi
 	start_member zkfsd 1 2 3 4 && prove_load && ! grep "no vote" [1-4]/log
 EOT
 
+test_expect_success 'the others go on while the directory of one member is renamed' - <<\EOT
+	for at in $(leader) $(a_follower) 4
+	do
+		mv $at/data $at/renamed && soon_logs $at "no write is acknowledged: .*put it back" &&
+		cli "$(all_but $at | head -n 1)" create /without$at &&
+		mv $at/renamed $at/data && soon_logs $at "files are back" && cli $at create /with$at || return 1
+	done
+EOT
+
+test_expect_success 'a member that stops right after the removal keeps its data' - <<\EOT
+	at=$(leader) && : >$at/log && wipe $at/data && stop_member $at && test_grep cleanly $at/log &&
+	"$builddir/zkfsd" --verify $at/zoo.cfg && start_member zkfsd $at && cli $at stat /with4
+EOT
+
 test_expect_success 'a member without its files is no part of a quorum' - <<\EOT
+	for at in 1 2 3; do serves $at && : >$at/log || return 1; done &&
 	lead=$(leader) && idle=$(a_follower) && stop_member $idle && needed=$(a_follower) && fill $lead 100 &&
 	wipe $needed/data && mkdir $needed/data && echo $idle >$needed/data/myid &&
 	{ { cli $lead create /held && : >acknowledged; } & } && writer=$! &&

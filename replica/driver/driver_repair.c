@@ -111,11 +111,18 @@ static void log_obstacle(struct driver *driver, int error, const struct error *w
 	driver->repair->logged_obstacle = error;
 }
 
+/* Files that have come back need no repair, and a server that stops must not miss a removal. */
 static void note_missing_files(struct driver *driver)
 {
 	struct driver_repair *repair = driver->repair;
-	bool lacks_files = store_scrub_report(driver->store).lacks_files;
+	bool is_stopping = driver->state == DRIVER_STOPPING;
+	bool lacks_files;
 
+	repair->must_look_again = false;
+	if (repair->phase == STORE_REPAIR_NONE &&
+	    (is_stopping || driver_repair_due_ms(driver) <= loop_now_ms(driver->loop)))
+		repair->must_look_again = !store_scrub_look_for_files(driver->store) && is_stopping;
+	lacks_files = store_scrub_report(driver->store).lacks_files;
 	if (lacks_files && !repair->lacks_files) {
 		repair->due_ms = loop_now_ms(driver->loop) + REMOVAL_MS;
 		repair->logged_obstacle = 0;
@@ -190,7 +197,7 @@ void driver_end_repair(struct driver *driver)
 	driver->disk->awaits_commits = false;
 }
 
-/* If the log in memory is too long to be written again, no write is admitted until it is applied. */
+/* If the log in memory is too long to write again, no write is admitted until it is applied. */
 static bool try_to_finish(struct driver *driver, struct tree *tree)
 {
 	const struct history *log = driver_recent_log(driver);
@@ -303,9 +310,6 @@ bool driver_tend_repair(struct driver *driver)
 		note_success(driver);
 	}
 	watch_for_leaders_data(driver);
-	repair->must_look_again = driver->state == DRIVER_STOPPING &&
-				  repair->phase == STORE_REPAIR_NONE &&
-				  !store_scrub_look_for_files(driver->store);
 	note_missing_files(driver);
 	if (repair->phase == STORE_REPAIR_NONE) {
 		begin_or_give_up(driver);
