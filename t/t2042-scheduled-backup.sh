@@ -110,7 +110,7 @@ each () {
 }
 
 test_expect_success 'the backups of another server are not rotated' - <<\EOT
-	rotate server && foreign=$made &&
+	start_zkfsd first && create /a && rotate first && foreign=$made &&
 	start_zkfsd second && each create 1 20 && rotate second && rotate second && kept_are "$foreign" "$made"
 EOT
 

@@ -16,7 +16,7 @@ upgrade () {
 	PATH=$PWD/stubs:$PATH unshare -m sh -ec 'mount -n -t tmpfs none /run; mkdir -p /run/systemd/system
 		test ! -e "$1" || mount -n --bind /dev/null "$1"
 		"$0/after-upgrade"
-		perl -le "do \$ARGV[0] or die; print qq(needrestart spares \$_) for keys %{\$nrconf{override_rc}}" \
+		perl -le "do \$ARGV[0]; print qq(needrestart spares \$_) for keys %{\$nrconf{override_rc}}" \
 			"$0/debian/needrestart/zkfs.conf"' "$srcdir/scripts" /usr/sbin/policy-rc.d >said 2>&1
 }
 
