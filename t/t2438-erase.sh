@@ -194,7 +194,7 @@ mount_embedded () {
 test_expect_success 'the owner of an embedded server erases, and has no more rights afterwards' '
 	mount_embedded auth=digest:alice:secret,acl=auth::cdrwa &&
 	echo SECRET7 >e/tmp && mv e/tmp e/pw && rm e/pw && echo private >e/kept &&
-	lines "erase /pw" "get /kept" "ls /" | cli >out 2>err &&
+	lines "erase /pw" "get /kept" "ls /" | test_status 1 cli >out 2>err &&
 	test_grep "history of /tmp" out &&
 	test_grep "nsufficient permission" err &&
 	as alice log -R -p / >all &&

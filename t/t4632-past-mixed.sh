@@ -27,7 +27,7 @@ test_expect_success 'the author of a write through an Apache follower is known' 
 
 test_expect_success 'Apache is asked without harm, and its clients cannot erase' '
 	on 3 &&
-	lines "log /key" "revert /key 1s" "erase /key" "get /key" | cli >out 2>err &&
+	lines "log /key" "revert /key 1s" "erase /key" "get /key" | test_status 1 cli >out 2>err &&
 	test_equal 3 "$(grep -c "keeps no history" err)" &&
 	test_grep harmless out &&
 	test_fails_with "nsufficient permission" cli create /zookeeper/erased

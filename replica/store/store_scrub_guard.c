@@ -8,7 +8,7 @@
 
 #include "replica/store/store_work.h"
 
-enum { WAIT_MS = 10 };
+enum { WAIT_NS = 10 * 1000 * 1000 };
 
 /* A directory's ctime moves with each change of its names, so most tasks need no other look. */
 static bool has_changed(const char *path, struct stat *last)
@@ -41,7 +41,7 @@ static bool must_wait(const struct store *store)
 /* Return whether there was a wait. */
 static bool wait_for_files(struct store *store)
 {
-	const struct timespec pause = {.tv_nsec = WAIT_MS * 1000000};
+	const struct timespec pause = {.tv_nsec = WAIT_NS};
 	bool has_waited = false, gives_up;
 
 	store_lock(store);
