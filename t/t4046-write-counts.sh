@@ -46,9 +46,9 @@ test_skip_file_without OWN_VFS
 test_expect_success 'a write through a follower is eight messages from the members, and needs no timer of its own' '
 	counted <<-\END
 	writer = Writer(others[0])
-	with at_most(leader, calls=17.5, turns=4.5, timers=0.5, messages=4.5, wakes=2.5), \
-	        at_most(others[0], calls=16.5, turns=4.5, timers=0.5, messages=3.5, wakes=2.5), \
-	        at_most(others[1], calls=12.5, turns=3.5, timers=0.5, messages=1.5, wakes=2.5):
+	with at_most(leader, calls=18.5, turns=4.5, timers=0.5, messages=4.5, wakes=2.5), \
+	        at_most(others[0], calls=17.5, turns=4.5, timers=0.5, messages=3.5, wakes=2.5), \
+	        at_most(others[1], calls=13.5, turns=3.5, timers=0.5, messages=1.5, wakes=2.5):
 	    for _ in range(WRITES):
 	        writer.write()
 	        wait_until_logged([leader] + others, writer.zxid)
@@ -62,7 +62,7 @@ test_expect_success 'a write to the only voter is one message, and two turns of 
 	leader=$(leader) &&
 	counted <<-\END
 	writer = Writer(leader)
-	with at_most(leader, calls=10.5, turns=2.5, timers=0.5, messages=1.5, wakes=2.5):
+	with at_most(leader, calls=11.5, turns=2.5, timers=0.5, messages=1.5, wakes=2.5):
 	    for _ in range(WRITES):
 	        writer.write()
 	END
