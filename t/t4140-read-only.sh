@@ -128,7 +128,8 @@ test_expect_success APACHE 'Apache'\''s own client reads there, and writes nothi
 	java_at 1 get /seen >java.out &&
 	test_grep "^yes$" java.out &&
 	java_at 1 set /seen no >java.out &&
-	test_grep "Not a read-only call" java.out
+	test_grep "Not a read-only call" java.out &&
+	stop_member 1
 '
 
 # begin_alone KIND: a new member of three, and no other; what a reader finds there is in KIND.found.
