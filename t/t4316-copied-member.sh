@@ -74,6 +74,13 @@ test_expect_success 'a renamed directory with a new mode is no copy' '
 	boot 1 && wait_for_modes 1 2 3
 '
 
+test_expect_success 'a copy that hears nobody may be a clone, and its status names no command' '
+	each stop_member 1 2 3 && move 3 && boot 3 &&
+	all_wait "$moved: server 3\..*no other server has this ID" 3 &&
+	! grep "zab:.*mark-current" 3/log &&
+	each boot 1 2 && have_last 1 2 3
+'
+
 test_expect_success 'one moved member needs no snapshot, and --check announces its wait' '
 	stop_member 3 && move 3 &&
 	zkfsd --check 3/zoo.cfg >/dev/null 2>err && test_grep "was copied or moved" err &&

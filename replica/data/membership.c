@@ -81,7 +81,7 @@ void membership_warn_of_move(const struct config *config)
 	log_warn("store",
 		 "%s was copied or moved, and may lack acknowledged writes: this server has no "
 		 "vote until it has synchronized with a leader, or all voters run on moved "
-		 "directories. If it has not run elsewhere since it was copied, \"zkfsd "
+		 "directories. If the original has not run since it was copied, \"zkfsd "
 		 "--mark-current %s\" on the stopped server gives it its vote at once",
 		 config->data_dir, config->path);
 }

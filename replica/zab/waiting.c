@@ -19,6 +19,8 @@ enum { EXPLAIN_AFTER_MS = 3000, EXPLAIN_EVERY_MS = 60000, LISTED_MAX = 6 };
 /* A recovery beside a serving ensemble would split it, so this precedes any other advice. */
 #define ASK_OTHERS "the other servers may be serving: ask them with zkcli status. If they are not: "
 
+#define CLONE_HINT " A clone gets no answer either, so check that no other server has this ID."
+
 #define READ_ON_RECOVERY "read \"Recover from a lost quorum\" in " MANUAL
 #define READ_ON_DAMAGE   "read \"Damaged data\" in " MANUAL
 
@@ -311,10 +313,15 @@ static void explain_moved(const struct zab *zab, const struct census *census, st
 	buf_append_text(text, "too few voters have a vote, because a copied directory may lack "
 			      "acknowledged writes.");
 	list_those_without_vote(text, census);
-	buf_append_text(
-		text, " Start all voters. If that is not enough, and such a server has not "
-		      "run elsewhere since it was copied, stop it, run \"zkfsd "
-		      "--mark-current zoo.cfg\", and start it. For an old copy, " READ_ON_RECOVERY);
+	if (zab_may_be_cut_off(zab))
+		buf_append_text(text, " Start all voters." CLONE_HINT);
+	else
+		buf_append_text(
+			text,
+			" Start all voters. If that is not enough, and the original of such a "
+			"directory has not run since it was copied, stop its server, run \"zkfsd "
+			"--mark-current zoo.cfg\", and start it. For an old "
+			"copy, " READ_ON_RECOVERY);
 }
 
 static void explain_damage(const struct zab *zab, const struct census *census, struct buf *text)
@@ -399,9 +406,7 @@ static void explain_too_few_members(const struct zab *zab, const struct census *
 			      "ensemble's data are no quorum.");
 	list_those_without_vote(text, census);
 	if (census->silent.count > 0 && zab_may_be_cut_off(zab))
-		buf_append_text(text,
-				" A clone gets no answer either, so check that no other server "
-				"has this ID.");
+		buf_append_text(text, CLONE_HINT);
 	buf_append_text(text, " Bring back a server with its data. If that is lost for good, ");
 	advise_on_recovery(zab, census, text);
 }

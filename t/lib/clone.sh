@@ -18,6 +18,9 @@ launch_clone () {
 		silence "$(cat "$2/pid")" &&
 		cp -a "$2/data" "$clone" &&
 		kill -s CONT "$(cat "$2/pid")" || return 1
+		# A clone of a whole disk keeps the birth times, and so its vote.
+		rm -f "$clone/data/zkfs-1/birth-time" "$clone/data/zkfs-1/last-logged" &&
+		touch -c "$clone/data/zkfs-1/state.db" || return 1
 	fi
 	launch_member "$1" "$clone"
 }

@@ -107,9 +107,10 @@ static void test_a_standalone_is_refused_until_it_is_told_that_the_log_is_lost(v
 	free(consent);
 }
 
-static void test_a_member_without_its_logs_end_is_a_copy(void **state)
+/* Return the directory that has the log. The caller frees it. */
+static char *open_member_without_log(struct rig *rig)
 {
-	struct rig *rig = *state;
+	char *log_dir;
 
 	rig->myid = 1;
 	change_log_dir(rig);
@@ -119,14 +120,47 @@ static void test_a_member_without_its_logs_end_is_a_copy(void **state)
 	rig_work(rig);
 	assert_int_equal(store_state(rig->store)->standing, ZAB_MEMBER);
 	rig_close(rig);
-	change_log_dir(rig);
+	log_dir = rig->log_dir;
+	rig->log_dir = rig_make_dir();
 	store_must_open(rig);
-	assert_int_equal(place(rig), STORE_LOG_LOST);
+	assert_int_equal(place(rig), STORE_LOG_MISSING);
 	assert_int_equal(rig->loaded, 20);
-	assert_int_equal(store_state(rig->store)->standing, ZAB_COPY);
-	/* Nothing but a leader changes that. */
+	assert_int_equal(store_state(rig->store)->standing, ZAB_LOGLESS);
+	return log_dir;
+}
+
+static void return_log(struct rig *rig, char *log_dir)
+{
+	rig_remove_dir(rig->log_dir);
+	free(rig->log_dir);
+	rig->log_dir = log_dir;
+}
+
+static void test_a_member_has_everything_when_its_log_returns(void **state)
+{
+	struct rig *rig = *state;
+	char *log_dir = open_member_without_log(rig);
+
+	rig_close(rig);
+	store_must_open(rig);
+	assert_int_equal(place(rig), STORE_LOG_MISSING);
+	rig_close(rig);
+	return_log(rig, log_dir);
+	store_must_open(rig);
+	assert_int_equal(rig->loaded, 30);
+	assert_int_equal(store_state(rig->store)->standing, ZAB_MEMBER);
+}
+
+/* Nothing but a leader changes the standing. */
+static void test_a_member_that_writes_without_its_log_stays_without_a_vote(void **state)
+{
+	struct rig *rig = *state;
+	char *log_dir = open_member_without_log(rig);
+
 	must_go_on(rig);
-	assert_int_equal(store_state(rig->store)->standing, ZAB_COPY);
+	assert_int_equal(store_state(rig->store)->standing, ZAB_LOGLESS);
+	rig_remove_dir(log_dir);
+	free(log_dir);
 }
 
 /* After kill -9 the log has what the tree has not. */
@@ -297,7 +331,8 @@ int main(void)
 		TEST(test_a_log_that_the_tree_has_is_not_missed),
 		TEST(test_nor_by_a_member),
 		TEST(test_a_standalone_is_refused_until_it_is_told_that_the_log_is_lost),
-		TEST(test_a_member_without_its_logs_end_is_a_copy),
+		TEST(test_a_member_has_everything_when_its_log_returns),
+		TEST(test_a_member_that_writes_without_its_log_stays_without_a_vote),
 		TEST(test_a_log_beside_the_data_moves_to_its_own_directory),
 		TEST(test_a_log_beside_the_data_moves_to_another_disk),
 		cmocka_unit_test(test_a_move_that_was_begun_is_finished),
