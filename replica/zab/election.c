@@ -642,6 +642,13 @@ static void note_disk(struct election *election, struct election_peer *peer,
 	if (election_is_searching(election) && election->right == ELECTION_FORMS &&
 	    !is_same_disk(&before, &peer->disk))
 		form_again(election);
+	if (formation_is_over(election, &notification->vote, is_claimed ? &claim : NULL))
+		election->has_seen_history = true;
+	if (election_is_searching(election) && election->right == ELECTION_BEGINS &&
+	    election->has_seen_history) {
+		election_trace(election, RULE_FORMATION, "stops voting: the ensemble is not new");
+		stop_voting(election);
+	}
 	peer->is_stranger =
 		is_claimed && election->judge && election->judge(election->data, peer->sid, &claim);
 	if (!peer->is_stranger)

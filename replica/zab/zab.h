@@ -114,7 +114,9 @@ struct zab_config {
 	msec_t slow_disk_ms;
 	/* Commits wait this long for the server's own log (zab/delivery.h). */
 	msec_t log_wait_ms;
-	/* Whether an empty store may vote at once: the operator says that this is a new ensemble.
+	/*
+	 * The operator says that this is a new ensemble, so an empty store may vote at once, unless
+	 * another voter has data.
 	 */
 	bool may_bootstrap;
 	/* Followers serve observers, which connect to them (zab/master.h). */

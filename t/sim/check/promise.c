@@ -305,8 +305,9 @@ void sim_check_notified(struct sim_check *check, int64_t sid, int64_t to,
 	if (!check || check->only_consequences)
 		return;
 	disk = check->servers[sid].disk;
+	/* An initialized server first votes for one without transactions, which members outbid. */
 	if (notification->state == ZAB_LOOKING && was_wiped && disk->standing != ZAB_MEMBER &&
-	    vote->zxid >= 0 && members_is_voter(&check->members, to))
+	    vote->zxid > 0 && members_is_voter(&check->members, to))
 		check_vote_without_disk(check, sid, vote->leader);
 	if (notification->state == ZAB_LOOKING && vote->leader == sid && vote->zxid != -1) {
 		if (vote->zxid != sim_disk_logged(disk) ||

@@ -87,6 +87,8 @@ static bool lose_disk(struct sim_faults *faults, struct sim_host *host)
 	faults->was_wiped = true;
 	crash(faults, host);
 	sim_host_wipe(host);
+	/* A script that installs servers also initializes this one. */
+	host->config.may_bootstrap = host->sid % 2 == 1;
 	return true;
 }
 

@@ -243,9 +243,9 @@ static void a_server_without_a_vote_never_withdraws(void **state)
 	assert_int_equal(f.election.round, 1);
 }
 
-static void assert_keeps_vote_for_unheard_server(void)
+static void assert_keeps_vote_for_unheard_server(struct zab_vote vote)
 {
-	hear_vote(1, ZAB_LOOKING, 5);
+	say(&f, 1, ZAB_LOOKING, vote, f.election.round);
 	advance(&f, 60000);
 	assert_int_equal(f.election.proposal.leader, 5);
 }
@@ -254,11 +254,11 @@ static void a_server_that_is_no_member_yet_need_not_hear_its_candidate(void **st
 {
 	configure(FIVE, 0);
 	election_start(&f.election, vote_of(INT64_MIN, INT64_MIN, INT64_MIN), f.now_ms);
-	assert_keeps_vote_for_unheard_server();
+	assert_keeps_vote_for_unheard_server(vote_of(5, ZXID, EPOCH));
 	configure(FIVE, 0);
 	election_set_bootstrap(&f.election, true);
 	start(&f, -1, 0);
-	assert_keeps_vote_for_unheard_server();
+	assert_keeps_vote_for_unheard_server(vote_of(5, 0, 0));
 }
 
 static bool does_pause_restart_after(enum zab_state its_state, int64_t its_leader)

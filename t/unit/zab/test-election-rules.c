@@ -383,8 +383,8 @@ static void the_operator_may_say_that_the_ensemble_is_new(void **state)
 	start(&f, -1, 0);
 	assert_true(f.sent_count >= 2);
 	assert_sent(&f, f.sent_count - 1, 3, ZAB_LOOKING, vote_of(1, 0, 0), 1);
-	say(&f, 3, ZAB_LOOKING, vote_of(3, 0x100000005, 1), 1);
-	assert_broadcast(&f, vote_of(3, 0x100000005, 1), 1);
+	say(&f, 3, ZAB_LOOKING, vote_of(3, 0, 0), 1);
+	assert_broadcast(&f, vote_of(3, 0, 0), 1);
 	tear_down(&f);
 
 	/* While it looks already. */

@@ -134,6 +134,28 @@ static void a_voter_that_only_accepted_more_is_let_in(void **state)
 
 /* ---- copies, and survivors ---- */
 
+/* Only 1 and 3 have stored b. Then 3 gets a new disk, on which a script creates initialize. */
+static void an_initialized_disk_does_not_elect_a_member_that_lags(void **state)
+{
+	(void)state;
+	live(1, "a");
+	start(1);
+	start(3);
+	propose(cluster_await(&cluster, 2), "b");
+	crash_all();
+	sim_host_wipe(node(3));
+	node(3)->config.may_bootstrap = true;
+	start(3);
+	run_for(2000);
+	start(2);
+	run_for(30000);
+	assert_int_equal(cluster_leader(&cluster, 1), 0);
+	assert_true(times_said(3, "Bring back a server with its data"));
+	start(1);
+	cluster_await(&cluster, 3);
+	assert_applied(3, "a b");
+}
+
 static void copies_form_an_ensemble_from_the_newest(void **state)
 {
 	(void)state;
@@ -344,6 +366,7 @@ int main(void)
 		TEST(an_old_disk_is_known_when_the_logs_are_gone),
 		TEST(an_old_disk_does_not_follow_what_it_never_had),
 		TEST(a_voter_that_only_accepted_more_is_let_in),
+		TEST(an_initialized_disk_does_not_elect_a_member_that_lags),
 		TEST(copies_form_an_ensemble_from_the_newest),
 		TEST(copies_are_not_given_up_for_one_that_is_gone),
 		TEST(a_copy_among_members_is_replaced),

@@ -131,8 +131,8 @@ static void an_ensemble_that_was_begun_is_not_stopped_by_other_data(void **state
 	assert_applied(2, "a b");
 }
 
-/* 1 has served since it was begun, so its operator's word is gone; 3 has not been there yet. */
-static void who_was_told_to_begin_and_comes_late_has_its_vote(void **state)
+/* 3 has never run, but 1 can't tell that from a replaced disk which had writes that it lacks. */
+static void an_initialized_server_that_comes_late_waits_for_a_leader(void **state)
 {
 	(void)state;
 	for (int64_t sid = 1; sid <= 3; sid++)
@@ -144,7 +144,10 @@ static void who_was_told_to_begin_and_comes_late_has_its_vote(void **state)
 	node(1)->config.may_bootstrap = false;
 	start(1);
 	start(3);
-	assert_int_equal(cluster_await(&cluster, 2), 1);
+	run_for(30000);
+	assert_int_equal(cluster_leader(&cluster, 1), 0);
+	start(2);
+	cluster_await(&cluster, 3);
 	assert_applied(3, "a");
 }
 
@@ -570,7 +573,7 @@ int main(void)
 		TEST(a_new_ensemble_is_not_begun_beside_data_that_has_no_ensemble),
 		TEST(a_new_ensemble_is_not_begun_while_the_data_is_away),
 		TEST(an_ensemble_that_was_begun_is_not_stopped_by_other_data),
-		TEST(who_was_told_to_begin_and_comes_late_has_its_vote),
+		TEST(an_initialized_server_that_comes_late_waits_for_a_leader),
 		TEST(new_servers_do_not_elect_one_that_waits_for_data),
 		TEST_FIVE(a_leader_whose_followers_can_not_promise_elects_again),
 		TEST(who_waits_for_data_hears_at_once_of_a_leader),
