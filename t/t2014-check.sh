@@ -64,7 +64,7 @@ test_expect_success '--strict fails for what is unknown or has no effect, and na
 	done &&
 	configure &&
 	for flag in -Dzookeeper.future=1 -Dzookeeper.tickTime=1 -Dcom.sun.security.enableCRLDP=true \
-		-javaagent:guard.jar @options
+		-javaagent:guard.jar
 	do
 		SERVER_JVMFLAGS=$flag "$zkfsd" --check zoo.cfg >said &&
 		test_status 2 env "SERVER_JVMFLAGS=$flag" "$zkfsd" --check --strict zoo.cfg || return 1

@@ -33,6 +33,23 @@ test_expect_success 'an empty value that does no harm is accepted' '
 	test_cmp /dev/null err
 '
 
+test_expect_success 'a request for access control that would have no effect stops the start' '
+	is_refused "enforce.auth.enabled: .yes. would leave" enforce.auth.enabled=yes &&
+	is_refused "write clientPortAddress" clientPortAdress=127.0.0.1 &&
+	write_zoo_cfg server &&
+	refused 2 "@options: is not read" env JDK_JAVA_OPTIONS=@options \
+		"$builddir/zkfsd" -f server/zoo.cfg
+'
+
+test_expect_success 'a comment or quotes do not start a server in a new, empty directory' '
+	write_zoo_cfg server "dataDir=$PWD/server/data # on the SSD" &&
+	refused 2 "dataDir: there is no directory .*comment" "$builddir/zkfsd" -f server/zoo.cfg &&
+	write_zoo_cfg server "dataLogDir=\"$PWD/server/data\"" &&
+	refused 2 "dataLogDir: there is no directory .*quotes" "$builddir/zkfsd" -f server/zoo.cfg &&
+	mkdir "server/data # as Apache made it" &&
+	check "dataDir=$PWD/server/data # as Apache made it"
+'
+
 test_expect_success 'an empty dynamic file is named' '
 	: >members &&
 	check dynamicConfigFile=members &&

@@ -94,7 +94,8 @@ static bool is_foreign(const struct admin_origin *origin)
 
 static bool is_local(const struct admin_origin *origin)
 {
-	return auth_is_loopback(origin->address) && !origin->forwarded && !is_foreign(origin) &&
+	return auth_is_loopback(origin->address) && !origin->is_outsider && !origin->forwarded &&
+	       !is_foreign(origin) &&
 	       (!origin->host || is_own_host(origin->host, origin->hostname));
 }
 

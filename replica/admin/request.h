@@ -66,6 +66,7 @@ struct admin_origin {
 	const char *referrer;   /* Referer */
 	const char *agent;      /* User-Agent */
 	const char *hostname;   /* this machine's own */
+	bool is_outsider;       /* The client port would refuse the peer's user (clientGroup). */
 };
 
 struct admin_header {

@@ -92,6 +92,24 @@ static int check_schemes(struct config *config)
 	return error;
 }
 
+/* These keys suggest a protection that the server would not give. */
+static int check_unenforced(struct config *config)
+{
+	const char *schemes = config->enforce_auth_schemes;
+
+	if (schemes && *schemes && !config_is_given(config, "enforce.auth.enabled"))
+		return config_fail_missing(
+			config, "enforce.auth.schemes",
+			"has no effect alone; set enforce.auth.enabled to true or false");
+	/* Many guides recommend this key. */
+	if (config_is_given(config, "requireClientAuthScheme"))
+		return config_fail_missing(
+			config, "requireClientAuthScheme",
+			"has no effect, as on Apache's server; remove it to admit clients without "
+			"a login, or set sessionRequireClientSASLAuth=true");
+	return 0;
+}
+
 static int check_enforced(struct config *config)
 {
 	free(config->enforced_schemes);
@@ -101,8 +119,10 @@ static int check_enforced(struct config *config)
 					   "true needs an authProvider.N that is the class "
 					   "org.apache.zookeeper.server.auth."
 					   "SASLAuthenticationProvider");
-	if (config->require_sasl || !config->enforce_auth)
+	if (config->require_sasl)
 		return 0;
+	if (!config->enforce_auth)
+		return check_unenforced(config);
 	if (!config->enforce_auth_schemes)
 		return config_fail_missing(config, "enforce.auth.schemes",
 					   "is missing, and enforce.auth.enabled is true");

@@ -1,8 +1,10 @@
 #include "replica/config/config_keys.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "replica/config/configuration.h"
+#include "src/base/mem.h"
 #include "src/base/spelling.h"
 
 /* clang-format off */
@@ -74,6 +76,7 @@ static const struct config_key keys[] = {
 	TEXT("dataDir", data_dir),
 	TEXT("dataLogDir", data_log_dir),
 	TEXT("runAs", run_as), /* only zkfsd has it */
+	TEXT("clientGroup", client_group), /* likewise */
 	NUMBER("clientPort", client_port, 0, PORT_MAX),
 	TEXT("clientPortAddress", client_port_address),
 	NUMBER("clientPortListenBacklog", listen_backlog, INT_MIN, INT_MAX),
@@ -195,6 +198,7 @@ static const struct config_key keys[] = {
 	SYSTEM_BOOLEAN("enforce.auth.enabled", enforce_auth, CONFIG_IF_TRUE),
 	SYSTEM_TEXT("enforce.auth.schemes", enforce_auth_schemes),
 	SYSTEM_BOOLEAN("sessionRequireClientSASLAuth", require_sasl, CONFIG_IF_TRUE),
+	IGNORED("requireClientAuthScheme"), /* checked by config_identity.c */
 	SYSTEM_BOOLEAN("allowSaslFailedClients", keeps_sasl_failed, CONFIG_IF_TRUE),
 	SYSTEM_LIST("superUser", sasl_super_users, NULL),
 	SYSTEM_LIST("superUser.*", sasl_super_users, NULL),
@@ -380,12 +384,26 @@ size_t config_key_index(const struct config_key *key)
 
 /* ---- typing mistakes ---- */
 
+/* The prefix may be misspelled too. */
+static const char *skip_prefix(const char *name)
+{
+	const char *dot = strchr(name, '.');
+	struct spelling_guess guess = {0};
+	char *first;
+
+	if (!dot)
+		return name;
+	first = mem_printf("%.*s", (int)(dot + 1 - name), name);
+	spelling_consider(&guess, first, SYSTEM_PREFIX);
+	free(first);
+	return guess.name ? dot + 1 : name;
+}
+
 const char *config_key_guess(const char *name)
 {
 	struct spelling_guess guess = {0};
 
-	if (strncmp(name, SYSTEM_PREFIX, strlen(SYSTEM_PREFIX)) == 0)
-		name += strlen(SYSTEM_PREFIX);
+	name = skip_prefix(name);
 	for (size_t i = 0; i < KEY_COUNT; i++)
 		if (!strchr(keys[i].name, '*'))
 			spelling_consider(&guess, name, keys[i].name);

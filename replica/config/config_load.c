@@ -1,6 +1,7 @@
 /* The files of a configuration: zoo.cfg, its dynamic file, myid; and whether its directories are
  * there. */
 #include <errno.h>
+#include <grp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -116,6 +117,27 @@ static int check_directories(struct config *config)
 	return error < 0 ? error : check_directory(config, "dataLogDir", config->data_log_dir);
 }
 
+/*
+ * A comment or quotes on the line name another directory, in which the server would start empty.
+ * One that exists is used, because Apache's server may have created it.
+ */
+static int check_odd_directory(struct config *config, const char *key, const char *directory)
+{
+	const char *oddity = directory ? text_find_oddity(directory) : NULL;
+	char *path;
+	bool exists;
+
+	if (!oddity)
+		return 0;
+	path = workdir_path(directory);
+	exists = access(path, F_OK) == 0;
+	free(path);
+	if (exists)
+		return 0;
+	return config_fail(config, &(struct place){.file = config->file, .key = key},
+			   "there is no directory '%s'; %s", directory, oddity);
+}
+
 /* ---- SASL ---- */
 
 /* A path, or a URL of one; Java's "=PATH" says that no other file counts, and none does. */
@@ -137,6 +159,20 @@ static int load_jaas(struct config *config)
 	if (config_refuse_empty(config, "java.security.auth.login.config", config->jaas_file) < 0)
 		return -EINVAL;
 	return load_text(config, config_jaas_path(config), JAAS_SIZE_MAX, config_parse_jaas);
+}
+
+/* ---- clientGroup ---- */
+
+static int find_client_group(struct config *config)
+{
+	const struct group *group = getgrnam(config->client_group);
+
+	if (!group)
+		return config_fail(config,
+				   &(struct place){.file = config->file, .key = "clientGroup"},
+				   "there is no group '%s'", config->client_group);
+	config->client_gid = group->gr_gid;
+	return 0;
 }
 
 /* ---- members in other files ---- */
@@ -248,6 +284,10 @@ int config_load_main(struct config *config, const char *file, const char *jvm_fl
 
 	if (error == 0)
 		error = load_text(config, file, PROPERTIES_SIZE_MAX, config_parse);
+	if (error == 0)
+		error = check_odd_directory(config, "dataDir", config->data_dir);
+	if (error == 0)
+		error = check_odd_directory(config, "dataLogDir", config->data_log_dir);
 	config->path = mem_strdup(file);
 	config_make_absolute(&config->path);
 	config->was_data_dir_relative =
@@ -274,6 +314,8 @@ int config_load_rest(struct config *config)
 		error = config_check(config);
 	if (error == 0)
 		error = load_jaas(config);
+	if (error == 0 && config->client_group)
+		error = find_client_group(config);
 	if (error == 0)
 		error = check_directories(config);
 	if (error == 0)

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "replica/config/config_guard.h"
 #include "replica/config/config_keys.h"
 #include "replica/config/config_quantity.h"
 #include "replica/config/configuration_impl.h"
@@ -88,6 +89,11 @@ static bool read_boolean(enum config_reading reading, const char *value)
 	return false;
 }
 
+static bool says_off(const char *value)
+{
+	return is_among("false no off 0 disabled", value);
+}
+
 /* Whoever writes yes and gets false, as Apache's server has it for most keys, is told. */
 static void warn_of_reading(struct config *config, const struct place *place, const char *value,
 			    enum config_reading reading, bool is_on)
@@ -99,7 +105,7 @@ static void warn_of_reading(struct config *config, const struct place *place, co
 		[CONFIG_IF_NO] = "anything but no",
 	};
 	bool means_on = is_among("true yes on 1 enabled", value);
-	bool means_off = is_among("false no off 0 disabled", value) || !*value;
+	bool means_off = says_off(value) || !*value;
 
 	if (is_on ? means_on : means_off)
 		return;
@@ -197,6 +203,10 @@ static int set_boolean(struct config *config, const struct config_key *key,
 
 	if (key->reading == CONFIG_STRICT && !is_on && strcasecmp(value, "false") != 0)
 		return config_fail(config, place, "'%s' is neither true nor false", value);
+	if (!is_on && !says_off(value) && config_guard_is_switch(key->name))
+		return config_fail(config, place,
+				   "'%s' would leave this protection off; write true or false",
+				   value);
 	warn_of_reading(config, place, value, key->reading, is_on);
 	*(bool *)field(config, key) = is_on;
 	return 0;
@@ -339,6 +349,17 @@ static void keep_unknown(struct config *config, const struct place *place, const
 	free(before);
 }
 
+int config_refuse_misspelled_guard(struct config *config, const struct place *place)
+{
+	const char *guard = config_guard_like(place->key);
+
+	if (!guard)
+		return 0;
+	return config_fail(config, place,
+			   "unknown key that would leave a protection off; write %s, or remove it",
+			   guard);
+}
+
 void config_warn_unknown(struct config *config, const struct place *place)
 {
 	const char *guess = config_key_guess(place->key);
@@ -360,10 +381,9 @@ int config_set(struct config *config, const struct place *place, const char *val
 {
 	const struct config_key *key = config_key_find(place->key);
 
-	if (!key) {
-		config_warn_unknown(config, place);
-		return 0;
-	}
+	ASSERT(key);
+	if (text_ends_with(key->name, "*") && config_refuse_misspelled_guard(config, place) < 0)
+		return -EINVAL;
 	config->is_key_given[config_key_index(key)] = true;
 	switch (key->kind) {
 	case CONFIG_NUMBER:

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "replica/config/config_guard.h"
 #include "replica/config/config_keys.h"
 #include "replica/config/configuration_impl.h"
 #include "replica/config/dynamic_config.h"
@@ -217,9 +218,10 @@ static bool is_moot(const struct properties *properties, const char *key)
 static int parse_key(struct config *config, const struct properties *properties,
 		     const struct place *place, const char *value)
 {
-	if (is_member_key(place->key) || !config_key_find(place->key) ||
-	    is_moot(properties, place->key))
+	if (is_member_key(place->key) || is_moot(properties, place->key))
 		return 0;
+	if (!config_key_find(place->key))
+		return config_refuse_misspelled_guard(config, place);
 	if (strcmp(place->key, "peerType") == 0)
 		return set_peer_type(config, place, value);
 	return config_set(config, place, value);
@@ -232,7 +234,8 @@ static void find_unknown_keys(struct config *config, const char *file,
 	for (size_t i = 0; i < properties->count; i++) {
 		const struct property *at = &properties->entries[i];
 
-		if (!is_member_key(at->key) && !config_key_find(at->key))
+		if (!is_member_key(at->key) && !config_key_find(at->key) &&
+		    !config_guard_like(at->key))
 			config_warn_unknown(config, &(struct place){file, at->line, at->key});
 	}
 }
@@ -357,13 +360,51 @@ static bool is_jvm_security_property(const char *name)
 	return false;
 }
 
+static int parse_jvm_property(struct config *config, const struct place *place, const char *value)
+{
+	static const char prefix[] = "zookeeper.";
+	const struct config_key *key = config_key_find(place->key);
+	bool has_prefix = text_begins_with(place->key, prefix);
+	const char *name = has_prefix ? place->key + strlen(prefix) : place->key;
+
+	if (key && key->is_system)
+		return config_set(config, place, value);
+	key = config_key_find(name);
+	if (key && config_guard_like(name))
+		return config_fail(config, place,
+				   "has no effect here, which would leave a protection off; set %s "
+				   "in zoo.cfg, and remove this option",
+				   config_guard_like(name));
+	if (config_refuse_misspelled_guard(config, place) < 0)
+		return -EINVAL;
+	if (!has_prefix) {
+		if (is_jvm_security_property(name))
+			config_note_ignored(config, name);
+	} else if (key) {
+		config_note_ignored(config, place->key);
+		config_warn(config, place, "has no effect here: it is read only from zoo.cfg");
+	} else {
+		config_warn_unknown(config, place);
+	}
+	return 0;
+}
+
+/* Quotes, or another dash before the D, make a word that Java would refuse to start with. */
+static int check_other_flag(struct config *config, const char *variable, const char *flag)
+{
+	const char *name = strstr(flag, "zookeeper.");
+
+	if (!name || !config_guard_like(name))
+		return 0;
+	return config_fail(config, &(struct place){.file = variable, .key = flag},
+			   "would leave a protection off; write -D%s=VALUE, without quotes", name);
+}
+
 /* Of the options for java only -Dname=value is for the server. */
 static int parse_jvm_flag(struct config *config, const char *variable, char *flag)
 {
-	static const char prefix[] = "zookeeper.";
-	struct place place = {.file = variable, .key = flag + 2};
-	const struct config_key *key;
-	char *value;
+	struct place place = {.file = variable, .key = flag};
+	char *value = flag;
 
 	if (text_begins_with(flag, "-javaagent:")) {
 		place.key = "-javaagent";
@@ -371,30 +412,21 @@ static int parse_jvm_flag(struct config *config, const char *variable, char *fla
 		config_warn(config, &place, "zkfsd has no JVM and can't load it");
 		return 0;
 	}
-	if (strcmp(flag, "-Djava.security.manager") == 0)
+	if (*flag == '@' || text_begins_with(flag, "-XX:VMOptionsFile="))
+		return config_fail(config, &place,
+				   "is not read, and may restrict access; put its -D options into "
+				   "the variable or into zoo.cfg instead");
+	(void)strsep(&value, "=");
+	if (!text_begins_with(flag, "-D"))
+		return check_other_flag(config, variable, flag);
+	place.key = flag + 2;
+	if (value)
+		return parse_jvm_property(config, &place, value);
+	if (strcmp(place.key, "java.security.manager") == 0)
 		return config_set(config, &place, "default");
-	if (*flag == '@') {
-		place.key = flag;
-		config_note_ignored(config, place.key);
-		config_warn(config, &place,
-			    "is not read: put the options of this file into the variable");
-	}
-	value = strchr(flag, '=');
-	if (!text_begins_with(flag, "-D") || !value)
-		return 0;
-	*value++ = '\0';
-	key = config_key_find(place.key);
-	if (key && key->is_system)
-		return config_set(config, &place, value);
-	if (!text_begins_with(place.key, prefix)) {
-		if (is_jvm_security_property(place.key))
-			config_note_ignored(config, place.key);
-	} else if (config_key_find(place.key + sizeof(prefix) - 1)) {
-		config_note_ignored(config, place.key);
-		config_warn(config, &place, "has no effect here: it is read only from zoo.cfg");
-	} else {
-		config_warn_unknown(config, &place);
-	}
+	if (config_guard_like(place.key))
+		return config_fail(config, &place,
+				   "has no value, which would leave a protection off");
 	return 0;
 }
 
@@ -550,6 +582,7 @@ void config_release(struct config *config)
 	free(config->file);
 	free(config->path);
 	free(config->run_as);
+	free(config->client_group);
 	free(config->data_dir);
 	free(config->data_log_dir);
 	free(config->client_port_address);

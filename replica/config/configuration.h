@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "replica/config/port_note.h"
 #include "replica/quorum/quorum_server.h"
@@ -16,7 +17,8 @@
  * zoo.cfg: what ZooKeeper's QuorumPeerConfig and its system properties say,
  * checked as a whole, with ZooKeeper's defaults filled in.
  *
- * A key is known (config_keys.c has them all) or gets a warning. As in
+ * A key is known (config_keys.c has them all) or gets a warning, unless it looks
+ * like one that restricts access (config_guard.h). As in
  * ZooKeeper, what Java reads from a system property `zookeeper.k` may be
  * written as `k`; here `zookeeper.k` works too, and so do the properties whose
  * names have no such prefix (jute.maxbuffer). What stands in the file wins over
@@ -101,6 +103,9 @@ struct config {
 
 	char *run_as;           /* NULL: the process keeps its user */
 	bool root_creates_dirs; /* root has started it, and creates them for that user */
+
+	char *client_group; /* NULL: a client may run as any user, on any machine */
+	gid_t client_gid;
 
 	int client_port;             /* -1: none, but a secure one; 0: any free port */
 	char *client_port_address;   /* NULL: all addresses */

@@ -32,7 +32,7 @@ void config_warn(struct config *config, const struct place *place, const char *f
 /* A server's id or weight: decimal digits and nothing else. */
 bool config_parse_id(const char *text, int64_t *ret_id);
 
-/* Takes the value of a key that is no server, group or weight. 0 or -EINVAL. */
+/* Takes the value of a key that config_key_find knows. 0 or -EINVAL. */
 int config_set(struct config *config, const struct place *place, const char *value);
 
 /* Has the file or a -D option set this key, even to its default? False for an unknown key. */
@@ -62,6 +62,9 @@ const char *config_jaas_path(const struct config *config); /* NULL: there is no 
 
 /* Adds the key to config->ignored_keys. */
 void config_note_ignored(struct config *config, const char *key);
+
+/* Fails if this key, which is not in the table, looks like a guard (config_guard.h). */
+int config_refuse_misspelled_guard(struct config *config, const struct place *place);
 
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);

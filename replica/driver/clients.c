@@ -203,7 +203,7 @@ void clients_remove(struct clients *clients, struct client_socket *client)
 
 static void update_reading(struct client_socket *client)
 {
-	if (client->paused || client->clogged)
+	if (client->paused || client->clogged || client->awaits_group_check)
 		conn_pause(client->conn);
 	else
 		conn_resume(client->conn);
@@ -212,6 +212,12 @@ static void update_reading(struct client_socket *client)
 void clients_set_paused(struct clients *clients, struct client_socket *client, bool paused)
 {
 	client->paused = paused;
+	update_reading(client);
+}
+
+void clients_set_awaiting(struct client_socket *client, bool awaits_group_check)
+{
+	client->awaits_group_check = awaits_group_check;
 	update_reading(client);
 }
 

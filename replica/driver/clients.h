@@ -77,6 +77,8 @@ struct client_socket {
 	msec_t wait_began_ms;   /* The client last had to wait for the server then. */
 	bool paused;
 	bool clogged;
+	bool awaits_group_check; /* Nothing is read until its user is known to be in clientGroup. */
+	uid_t user;              /* That user. */
 	bool has_xid_64;
 	bool is_admitted; /* it has requested a session, and may keep its descriptor */
 	bool is_own;      /* it came by the port of the replica's own mount */
@@ -156,6 +158,7 @@ struct client_socket *clients_find(const struct clients *clients, connection_id_
 
 /* The server's wish to read, or not, from it. */
 void clients_set_paused(struct clients *clients, struct client_socket *client, bool paused);
+void clients_set_awaiting(struct client_socket *client, bool awaits_group_check);
 /* Call it after output was appended. Return true if the client has just become clogged. */
 bool clients_check_output(struct clients *clients, struct client_socket *client);
 /* Call it once a turn: reads again from those whose output has drained. */

@@ -282,6 +282,7 @@ static struct http_options options_of(struct driver *driver, const char *host, i
 		.descriptors_max = descriptors_plan(driver->config, driver->servers.count).http_max,
 		.metrics = driver->metrics,
 		.rules = rules_of(driver->config),
+		.client_group = driver->config->client_group ? &driver->config->client_gid : NULL,
 		.tls_data = driver,
 		.takes_plain = true,
 	};

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "replica/driver/descriptors.h"
 #include "replica/driver/driver_limits.h"
@@ -14,11 +13,13 @@
 #include "replica/driver/driver_store.h"
 #include "replica/driver/driver_turn.h"
 #include "replica/driver/driver_words.h"
+#include "replica/driver/group_check.h"
 #include "replica/http/http.h"
 #include "replica/tree/request.h"
 #include "src/base/log.h"
 #include "src/base/number.h"
 #include "src/io/address.h"
+#include "src/io/peer_user.h"
 
 enum { REFUSED_LOG_INTERVAL_MS = 1000 };
 
@@ -171,6 +172,8 @@ void driver_close_clients(struct driver *driver)
 {
 	struct client_socket *client;
 
+	group_check_abandon(driver->ports->group_check);
+	driver->ports->group_check = NULL;
 	while ((client = clients_first(&driver->ports->clients))) {
 		if (client->conn) {
 			log_closed("client", conn_peer(client->conn), "this server is stopping");
@@ -450,21 +453,74 @@ static const struct conn_callbacks client_callbacks = {
 	.on_closed = on_closed,
 };
 
-/* The tree is no more open than the data directory, which these two users can read anyway. */
-static const char *refuse_user(const struct driver *driver, const struct conn *conn, bool is_own)
+/*
+ * Root and the server's user are always admitted, because they can read the data directory anyway.
+ * *ret_candidate is set for another user, who is admitted if it is in clientGroup.
+ */
+static const char *refuse_user(const struct driver *driver, const struct conn *conn, bool is_own,
+			       uid_t *ret_candidate)
 {
 	const struct config_mount *mount = &driver->config->mount;
+	bool is_private = !mount->is_public && (mount->is_embedded || is_own);
 	uid_t user;
 
-	if (mount->is_public || (!mount->is_embedded && !is_own))
+	if (!is_private && !driver->config->client_group)
 		return NULL;
 	if (conn_peer_user(conn, &user) < 0)
-		return "the user of this connection is unknown";
-	if (user == 0 || user == geteuid())
+		return is_private
+			       ? "the user of this connection is unknown"
+			       : "it is from no known user of this machine, and clientGroup is set";
+	if (peer_user_is_owner(user))
 		return NULL;
+	if (!is_private) {
+		*ret_candidate = user;
+		return NULL;
+	}
 	return mount->is_embedded ? "this replica accepts only its own user and root; mount with "
 				    "the option 'public' to accept all local users"
 				  : "this port is for the node's own mount; use the client port";
+}
+
+static void on_group_checked(uid_t user, bool is_member, void *data);
+
+static void check_group(struct driver *driver, uid_t user)
+{
+	if (!driver->ports->group_check)
+		driver->ports->group_check = group_check_start(
+			driver->loop, user, driver->config->client_gid, on_group_checked, driver);
+}
+
+static void refuse_outsider(struct driver *driver, struct client_socket *client)
+{
+	char why[256];
+
+	(void)snprintf(why, sizeof(why), "user %u is not in the group %s (clientGroup)",
+		       (unsigned)client->user, driver->config->client_group);
+	metrics_count(driver->metrics, METRIC_CONNECTIONS_REJECTED, 1);
+	log_refused(driver, client->conn, why);
+	close_client(driver, client, why);
+}
+
+/* One answer settles all connections of that user. The oldest of the others is checked next. */
+static void on_group_checked(uid_t user, bool is_member, void *data)
+{
+	struct driver *driver = data;
+
+	driver->ports->group_check = NULL;
+	driver_enter(driver);
+	list_for_each (&driver->ports->clients.nascent, at) {
+		struct client_socket *client = list_item(at, struct client_socket, nascent);
+
+		if (!client->awaits_group_check || !client->conn)
+			continue;
+		if (client->user != user)
+			check_group(driver, client->user);
+		else if (is_member)
+			clients_set_awaiting(client, false);
+		else
+			refuse_outsider(driver, client);
+	}
+	driver_pump(driver);
 }
 
 /* For ACLs of scheme ip, the own mount has the same address on its port as on the client port. */
@@ -488,7 +544,8 @@ void driver_accept_client(struct listener *listener, struct conn *conn, void *da
 {
 	struct driver *driver = data;
 	bool is_own = listener == driver->ports->mount_listener;
-	const char *refusal = refuse_user(driver, conn, is_own);
+	uid_t candidate = 0;
+	const char *refusal = refuse_user(driver, conn, is_own, &candidate);
 	struct client_socket *client = NULL;
 	struct limit_hit hit;
 
@@ -516,6 +573,11 @@ void driver_accept_client(struct listener *listener, struct conn *conn, void *da
 	if (driver->config->client_keep_alive)
 		conn_set_keep_alive(conn);
 	conn_set_data(conn, client);
+	if (candidate != 0) {
+		client->user = candidate;
+		clients_set_awaiting(client, true);
+		check_group(driver, candidate);
+	}
 	if (is_own)
 		open_own_client(driver, client);
 	else

@@ -29,6 +29,7 @@ struct driver_ports {
 	connection_id_t running; /* A job of this client is running; else it is 0. */
 	int64_t job_end_us;      /* That job ends at this time. It is 0 before the first frame. */
 	msec_t renewal_ms;       /* The sessions of waiting clients are renewed then; or it is 0. */
+	struct group_check *group_check; /* At most one runs; NULL: no client waits for one. */
 	struct fourletter fourletter;
 	struct list listings; /* These long answers to words are being made, the oldest first. */
 };

@@ -34,6 +34,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_wrong_tree.c %D%/driver_wrong_tree.h \
 	%D%/fourletter.c %D%/fourletter.h \
 	%D%/fourletter_dump.c %D%/fourletter_dump.h \
+	%D%/group_check.c %D%/group_check.h \
 	%D%/past_access.c %D%/past_changed.c %D%/past_log.c %D%/past_znode.c \
 	%D%/past_job.c %D%/past_job.h \
 	%D%/past_pool.c %D%/past_pool.h \

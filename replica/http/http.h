@@ -3,6 +3,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include "replica/admin/request.h"
 #include "replica/metrics/metrics.h"
@@ -79,6 +80,8 @@ struct http_options {
 	size_t descriptors_max;        /* A low value reduces the number of connections. */
 	const struct metrics *metrics; /* It receives the limits that are reached. */
 	struct admin_rules rules;
+	/* If set, only root, this process's user and the group's members are local visitors. */
+	const gid_t *client_group;
 	/*
 	 * NULL: there is no TLS. Otherwise how it goes; 0, or a negative errno with a sentence. The
 	 * loop is that of the thread which uses it.

@@ -8,6 +8,7 @@
 
 #include "replica/http/http_impl.h"
 #include "src/base/mem.h"
+#include "src/io/peer_user.h"
 
 enum {
 	NICENESS = 10,
@@ -61,11 +62,22 @@ static void print_peer(struct MHD_Connection *connection, char *text, socklen_t 
 				size);
 }
 
+/* A port with TLS hands over a socket pair, so the user of its visitors is unknown. */
+static bool is_outsider(struct MHD_Connection *connection, gid_t group)
+{
+	int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	uid_t user;
+
+	return peer_user_find(fd, &user) < 0 ||
+	       !(peer_user_is_owner(user) || peer_user_is_member(user, group));
+}
+
 static void identify(struct job *job)
 {
 	static const char *const of_proxies[] = {"Forwarded", "X-Forwarded-For", "X-Real-IP",
 						 "Via"};
 	struct MHD_Connection *connection = job->connection;
+	const gid_t *group = job->http->options.client_group;
 	struct admin_origin origin = {
 		.address = job->host,
 		.host = header(connection, "Host"),
@@ -77,6 +89,8 @@ static void identify(struct job *job)
 	};
 
 	print_peer(connection, job->host, sizeof(job->host));
+	origin.is_outsider =
+		group && (!auth_is_loopback(job->host) || is_outsider(connection, *group));
 	for (size_t i = 0; i < 4 && !origin.forwarded; i++)
 		origin.forwarded = header(connection, of_proxies[i]);
 	admin_visitor_init(&job->exchange.request.visitor, &job->http->options.rules, &origin,

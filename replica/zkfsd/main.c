@@ -363,7 +363,7 @@ static int load_file(struct config *config, struct command_line *options)
 		error = check_needs(config, options); /* before any of those files is touched */
 	if (error < 0)
 		return error;
-	return config->run_as ? load_as_user(config, options) : config_load_rest(config);
+	return config->run_as ? load_as_user(config, options) : run_as_load_rest(config, NULL);
 }
 
 static int load_config(struct config *config, struct command_line *options)

@@ -277,10 +277,14 @@ int run_as_load_rest(struct config *config, const struct run_as *how)
 {
 	struct error why;
 
-	if (!config->run_as || enter(config, how, &why) == 0)
-		return config_load_rest(config);
-	config->error = mem_printf("%s: runAs: %s", config->file, why.text);
-	return -EINVAL;
+	if (config->run_as && enter(config, how, &why) < 0) {
+		config->error = mem_printf("%s: runAs: %s", config->file, why.text);
+		return -EINVAL;
+	}
+	/* ACLs apply to the group's members, so they must not be able to read the files. */
+	if (config->client_group)
+		(void)umask(077);
+	return config_load_rest(config);
 }
 
 int run_as_load(struct config *config, const char *file, const struct run_as *how)

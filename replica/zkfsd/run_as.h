@@ -19,7 +19,7 @@ struct run_as {
 	const char *operand; /* a command's directory, which may not exist yet */
 };
 
-/* Takes the place of config_load_rest, and fails like it. */
+/* Takes the place of config_load_rest, and fails like it. Without runAs, how may be NULL. */
 int run_as_load_rest(struct config *config, const struct run_as *how);
 /* Takes the place of config_load. */
 int run_as_load(struct config *config, const char *file, const struct run_as *how);

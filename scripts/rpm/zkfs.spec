@@ -36,7 +36,11 @@ zkcli is ZooKeeper's shell.
 %install
 %make_install
 ln -sfr %{buildroot}%{_bindir}/zkfs %{buildroot}%{_sbindir}/mount.zkfs
-install -D -m 0644 scripts/debian/zoo.cfg %{buildroot}%{_sysconfdir}/zkfs/zoo.cfg
+# An upgrade replaces an unchanged zoo.cfg and must keep its access, so only a first installation
+# gets the lines of clientGroup.
+install -D -m 0644 scripts/debian/zoo.cfg %{buildroot}%{_datadir}/zkfs/zoo.cfg
+sed /clientGroup/d scripts/debian/zoo.cfg |
+	install -D -m 0644 /dev/stdin %{buildroot}%{_sysconfdir}/zkfs/zoo.cfg
 install -D scripts/after-upgrade %{buildroot}%{_datadir}/zkfs/after-upgrade
 install -d %{buildroot}%{_unitdir} %{buildroot}%{_sharedstatedir}/zkfs
 sed 's,/etc/default/,%{_sysconfdir}/sysconfig/,' scripts/debian/zkfs.zkfsd.service \
@@ -50,6 +54,11 @@ getent passwd zkfs >/dev/null || useradd --system --gid zkfs --comment 'zkfs ser
 	--home-dir %{_sharedstatedir}/zkfs --shell /sbin/nologin zkfs
 
 %post
+if test "$1" = 1 &&
+	test "$(cat %{_sysconfdir}/zkfs/zoo.cfg)" = "$(sed /clientGroup/d %{_datadir}/zkfs/zoo.cfg)"
+then
+	cp %{_datadir}/zkfs/zoo.cfg %{_sysconfdir}/zkfs/zoo.cfg
+fi
 %systemd_post zkfsd.service zkfs-backup.timer
 
 %posttrans

@@ -192,6 +192,8 @@ static void on_closed(struct conn *conn, int error, void *data)
 		note_unresolved(client, conn_unresolved(conn));
 	else if (conn_insecure(conn))
 		note_error(client, conn_insecure(conn));
+	else if (error == -ECONNRESET && zk_client_session_id(client->session) == 0)
+		note_error(client, "the server closed the connection; its log may say why");
 	else
 		note_network_error(client, error);
 	zk_client_disconnected(client->session, loop_now_ms(client->loop));

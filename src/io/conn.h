@@ -283,10 +283,7 @@ uint16_t conn_peer_port(const struct conn *conn);
 /* Return whether the peer has the address that a client on this machine gets by default. */
 bool conn_is_local(const struct conn *conn);
 
-/*
- * The user who owns the other end of an IPv4 connection from this machine. Returns a negative errno
- * if that is unknown: the peer is elsewhere, or has closed its socket.
- */
+/* peer_user_find for this connection. */
 int conn_peer_user(const struct conn *conn, uid_t *ret_user);
 
 /* Whom its certificate is for (tls/name.h); NULL: it has shown none. */

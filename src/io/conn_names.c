@@ -11,6 +11,7 @@
 
 #include "src/base/mem.h"
 #include "src/io/conn_impl.h"
+#include "src/io/peer_user.h"
 #include "src/io/resolver.h"
 
 struct candidate {
@@ -99,4 +100,12 @@ void conn_check_names(struct conn *conn, const struct name_list *names)
 			rule_out(candidate);
 	}
 	refuse_if_none_is_left(conn);
+}
+
+int conn_peer_user(const struct conn *conn, uid_t *ret_user)
+{
+	uv_os_fd_t fd;
+	int error = uv_fileno((const uv_handle_t *)&conn->tcp, &fd);
+
+	return error < 0 ? error : peer_user_find(fd, ret_user);
 }

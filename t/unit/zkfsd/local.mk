@@ -5,6 +5,7 @@ unit_tests += \
 	%D%/test-clients \
 	%D%/test-config \
 	%D%/test-config-ensemble \
+	%D%/test-config-guard \
 	%D%/test-config-identity \
 	%D%/test-config-keys \
 	%D%/test-data-summary \

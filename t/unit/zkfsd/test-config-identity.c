@@ -57,7 +57,9 @@ static void schemes_that_are_enforced_must_be_there(void **state)
 			 0);
 	assert_string_equal(config.enforced_schemes, "digest, ip");
 	config_release(&config);
-	assert_int_equal(parse(&config, MINIMAL "enforce.auth.schemes=digest\n"), 0);
+	assert_int_equal(
+		parse(&config, MINIMAL "enforce.auth.enabled=false\nenforce.auth.schemes=digest\n"),
+		0);
 	assert_null(config.enforced_schemes);
 	config_release(&config);
 	expect_error(MINIMAL "enforce.auth.enabled=true\n",

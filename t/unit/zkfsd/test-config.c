@@ -431,8 +431,8 @@ static void an_unknown_key_is_a_warning(void **state)
 {
 	expect_warning(MINIMAL "tikTime=2000\n",
 		       "zoo.cfg:3: tikTime: unknown key; it has no effect (is tickTime meant?)");
-	expect_warning(MINIMAL "requireClientAuthScheme=sasl\n",
-		       "zoo.cfg:3: requireClientAuthScheme: unknown key; it has no effect");
+	expect_warning(MINIMAL "no.such.key=1\n",
+		       "zoo.cfg:3: no.such.key: unknown key; it has no effect");
 }
 
 static void what_this_version_lacks_is_a_warning_or_refused(void **state)
