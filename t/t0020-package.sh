@@ -84,6 +84,16 @@ test_expect_success 'the service has started when it serves, and mount needs no 
 	test_equal value "$(on_machine cat /srv/zk/kept)"
 EOT
 
+test_expect_success 'another user is admitted only as a member of the group zkfs' - <<\EOT
+	as_ann () { on_machine runuser -u ann -- "$@"; } &&
+	on_machine useradd ann &&
+	! as_ann zkcli -q -timeout 2000 get /kept &&
+	test_equal value "$(as_ann cat /srv/zk/kept)" &&
+	on_machine usermod -aG zkfs ann &&
+	test_equal value "$(as_ann zkcli -q get /kept)" &&
+	! as_ann ls /var/lib/zkfs/zkfs-1
+EOT
+
 test_expect_success 'the backup timer is off at first, and its service makes a backup' - <<\EOT
 	test_equal disabled "$(on_machine systemctl is-enabled zkfs-backup.timer)" &&
 	on_machine systemctl start zkfs-backup.timer zkfs-backup.service &&
