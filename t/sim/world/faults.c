@@ -79,6 +79,15 @@ static bool can_be_wiped(struct sim_faults *faults, const struct sim_host *host)
 	return true;
 }
 
+/* Beside a member without transactions, an ensemble can look as if it were still forming. */
+static bool have_others_logged(const struct sim_ensemble *ensemble, const struct sim_host *host)
+{
+	for (int i = 0; i < ensemble->voter_count; i++)
+		if (ensemble->hosts[i] != host && sim_disk_logged(&ensemble->hosts[i]->disk) == 0)
+			return false;
+	return true;
+}
+
 /* False: it has lost nothing. */
 static bool lose_disk(struct sim_faults *faults, struct sim_host *host)
 {
@@ -88,7 +97,8 @@ static bool lose_disk(struct sim_faults *faults, struct sim_host *host)
 	crash(faults, host);
 	sim_host_wipe(host);
 	/* A script that installs servers also initializes this one. */
-	host->config.may_bootstrap = host->sid % 2 == 1;
+	host->config.may_bootstrap =
+		host->sid % 3 != 0 && have_others_logged(faults->ensemble, host);
 	return true;
 }
 
