@@ -202,6 +202,9 @@ test_expect_success 'the page shows the history of a znode, under the same rules
 	test_grep digest:alice out &&
 	curl -s "$page/log/private" >out &&
 	! grep -e create -e delete out &&
+	lines "create /remade" "delete /remade" "create /remade x auth::cdrwa" | as alice &&
+	curl -s "$page/remade" >out &&
+	! grep -e create -e delete out &&
 	curl -s "$page/order" >out &&
 	test_equal 20 "$(grep -c setData out)" &&
 	test_grep "before=0x" out

@@ -100,13 +100,16 @@ test_expect_success 'after a restart, the gap is refused and the time before it 
 
 test_expect_success 'a gap is no way around an ACL that was set in it' '
 	lines "create /private hunter3" "create /jobs" "create /jobs/ids" "create /jobs/a value" | cli &&
+	cli create /again hunter4 &&
 	moment=$(now) &&
-	cli delete /jobs/ids &&
+	lines "delete /jobs/ids" "delete /again" "create /again" | cli &&
 	leave 4 &&
+	lines "setAcl /again auth::cdrwa" "delete /again" | as alice &&
 	lines "setAcl /private auth::cdrwa" "delete /private" "delete /jobs/a" \
 		"create /jobs/ids" "create -s /jobs/ids/" "deleteall /jobs/ids" | as alice &&
 	come_back 4 &&
 	test_fails_with "its last ACL is unknown" cli get "/zookeeper/at/$moment/private" &&
+	test_fails_with "its last ACL is unknown" cli get "/zookeeper/at/$moment/again" &&
 	test_equal hunter3 "$(as super get "/zookeeper/at/$moment/private")"
 '
 

@@ -12,16 +12,22 @@ int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int
 	return wanted;
 }
 
+int32_t past_granted_last(const struct past_job *job, const struct undo_log_last_acls *last,
+			  int32_t wanted)
+{
+	return past_granted(job, &last->newest, past_granted(job, &last->own, wanted));
+}
+
 int past_may_read(struct past_inquiry *inquiry, struct bytes path, zxid_t czxid,
 		  const struct zk_acls *acls)
 {
-	struct zk_acls last;
+	struct undo_log_last_acls last;
 	int error;
 
 	if (!past_granted(inquiry->job, acls, ZK_PERM_READ))
 		return 0;
 	error = undo_log_read_last_acls(inquiry->reader, path, czxid, &last, &inquiry->message);
-	return error < 0 ? error : past_granted(inquiry->job, &last, ZK_PERM_READ) != 0;
+	return error < 0 ? error : past_granted_last(inquiry->job, &last, ZK_PERM_READ) != 0;
 }
 
 static struct jute_reader reader_at(struct bytes table, size_t offset)

@@ -157,7 +157,9 @@ static enum zk_past_status status_of(int error)
 static bool is_too_large(const struct zk_past_znode *znode)
 {
 	return bytes_size(znode->data) + bytes_size(znode->acls.encoded) +
-		       bytes_size(znode->last_acls.encoded) + bytes_size(znode->children.encoded) >
+		       bytes_size(znode->last_acls.encoded) +
+		       bytes_size(znode->newest_acls.encoded) +
+		       bytes_size(znode->children.encoded) >
 	       REPLY_SIZE_MAX;
 }
 

@@ -77,8 +77,11 @@ void past_answer_changed(const struct past_job *job, struct undo_log_reader *rea
 
 /* Those of the wanted permissions that this one ACL gives the client. */
 int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int32_t wanted);
+/* Those that both of these give it. */
+int32_t past_granted_last(const struct past_job *job, const struct undo_log_last_acls *last,
+			  int32_t wanted);
 
-/* Whether an old ACL of a znode and its last ACL both let the client read: 1, 0 or an error. */
+/* Whether an old ACL of a znode and its last ACLs all let the client read: 1, 0 or an error. */
 int past_may_read(struct past_inquiry *inquiry, struct bytes path, zxid_t czxid,
 		  const struct zk_acls *acls);
 

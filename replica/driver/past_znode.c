@@ -25,9 +25,11 @@ static void mask_acls(struct zk_past_znode *znode, struct buf *memory)
 
 	zk_acls_write_masked(memory, &znode->acls);
 	zk_acls_write_masked(memory, &znode->last_acls);
+	zk_acls_write_masked(memory, &znode->newest_acls);
 	jute_reader_init(&reader, memory->data, memory->size, memory->size);
 	znode->acls = zk_acls_read(&reader);
 	znode->last_acls = zk_acls_read(&reader);
+	znode->newest_acls = zk_acls_read(&reader);
 }
 
 static bool is_wanted(const struct zk_past_question *question, int32_t part, int64_t size)
@@ -54,19 +56,20 @@ static int add_children(struct past_inquiry *inquiry)
 }
 
 static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *found,
-		    const struct zk_acls *last_acls)
+		    const struct undo_log_last_acls *last)
 {
 	const struct zk_past_question *question = &inquiry->question;
 	struct zk_past_znode *znode = &inquiry->answer.znode;
 	int32_t enough =
 		question->parts == ZK_PAST_ACL ? ZK_PERM_READ | ZK_PERM_ADMIN : ZK_PERM_READ;
 	int32_t then = past_granted(inquiry->job, &found->acls, ZK_PERM_ALL);
-	int32_t both = past_granted(inquiry->job, last_acls, then & (ZK_PERM_READ | ZK_PERM_ADMIN));
+	int32_t always =
+		past_granted_last(inquiry->job, last, then & (ZK_PERM_READ | ZK_PERM_ADMIN));
 
-	if (!(both & enough) &&
+	if (!(always & enough) &&
 	    !zk_erase_is_record(question->path, (size_t)found->stat.num_children))
 		return error_set(&inquiry->message, -EACCES,
-				 "The znode's ACL of that time, or its last one, denies reading");
+				 "The znode's ACL of that time, or a later one, denies reading");
 	*znode = (struct zk_past_znode){
 		.stat = found->stat,
 		.perms = then,
@@ -74,10 +77,11 @@ static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *f
 									    : BYTES_NULL,
 		.acls = {.count = -1},
 		.last_acls = {.count = -1},
+		.newest_acls = {.count = -1},
 		.children = JUTE_STRINGS_NULL,
 		.lost_counter = -1,
 	};
-	if (!(both & enough)) {
+	if (!(always & enough)) {
 		znode->stat.data_length = 0;
 		znode->perms |= ZK_PERM_READ;
 		znode->data = question->parts & ZK_PAST_DATA ? bytes_of("", 0) : BYTES_NULL;
@@ -85,8 +89,9 @@ static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *f
 	set_kind(inquiry->job, found->ephemeral_owner, znode);
 	if (question->parts & ZK_PAST_ACL) {
 		znode->acls = found->acls;
-		znode->last_acls = *last_acls;
-		if (!(both & ZK_PERM_ADMIN))
+		znode->last_acls = last->own;
+		znode->newest_acls = last->newest;
+		if (!(always & ZK_PERM_ADMIN))
 			mask_acls(znode, &inquiry->scratch);
 	}
 	return add_children(inquiry);
@@ -109,7 +114,7 @@ int past_read_znode(struct past_inquiry *inquiry)
 	struct bytes path = inquiry->question.path;
 	zxid_t erased = past_erased_until(inquiry->job, path);
 	struct undo_log_znode found;
-	struct zk_acls last_acls;
+	struct undo_log_last_acls last_acls;
 	int error;
 
 	if (inquiry->answer.zxid < erased)

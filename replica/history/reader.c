@@ -17,12 +17,14 @@ struct undo_log_reader *undo_log_reader_new(struct undo_log *undo_log)
 	buf_init(&reader->present.bytes, SIZE_MAX);
 	buf_init(&reader->present.names, UNDO_LOG_CHILDREN_SIZE_MAX);
 	undo_log_cursor_init(&reader->cursor, &undo_log->archive, &undo_log->archive_lock);
+	undo_log_cursor_init(&reader->newest_cursor, &undo_log->archive, &undo_log->archive_lock);
 	undo_log_cursor_init(&reader->walk.cursor, &undo_log->archive, &undo_log->archive_lock);
 	buf_init(&reader->walk.path, SIZE_MAX);
 	map_init(&reader->listings.by_key);
 	buf_init(&reader->value, SIZE_MAX);
 	buf_init(&reader->znode_bytes, SIZE_MAX);
 	buf_init(&reader->last_acls_bytes, SIZE_MAX);
+	buf_init(&reader->newest_acls_bytes, SIZE_MAX);
 	buf_init(&reader->znode_acls_bytes, SIZE_MAX);
 	buf_init(&reader->change_acls_bytes, SIZE_MAX);
 	buf_init(&reader->result_bytes, SIZE_MAX);
@@ -36,12 +38,14 @@ void undo_log_reader_free(struct undo_log_reader *reader)
 	buf_release(&reader->present.bytes);
 	buf_release(&reader->present.names);
 	undo_log_cursor_release(&reader->cursor);
+	undo_log_cursor_release(&reader->newest_cursor);
 	undo_log_cursor_release(&reader->walk.cursor);
 	buf_release(&reader->walk.path);
 	undo_log_listings_release(&reader->listings);
 	buf_release(&reader->value);
 	buf_release(&reader->znode_bytes);
 	buf_release(&reader->last_acls_bytes);
+	buf_release(&reader->newest_acls_bytes);
 	buf_release(&reader->znode_acls_bytes);
 	buf_release(&reader->change_acls_bytes);
 	buf_release(&reader->result_bytes);
@@ -397,40 +401,50 @@ static bool is_delete(const struct undo_log_entry *entry, struct bytes path)
 	return entry->kind == TREE_EDIT_DELETE && bytes_equal(entry->path, path);
 }
 
+enum { ANY_CZXID = -1 };
+
 /* One multi can create and delete a path several times, so the last delete counts. */
 static int find_deleted(struct undo_log_reader *reader, zxid_t czxid,
 			struct undo_log_record *ret_znode, struct error *ret_error)
 {
-	struct undo_log_cursor *cursor = &reader->cursor;
-	uint32_t key = undo_log_key_of_delete(reader->present.path, czxid);
+	const struct bytes path = reader->present.path;
+	bool is_any = czxid == ANY_CZXID;
+	struct undo_log_cursor *cursor = is_any ? &reader->newest_cursor : &reader->cursor;
+	uint32_t key = is_any ? undo_log_key_of_znode(path) : undo_log_key_of_delete(path, czxid);
 	const struct undo_log_entry *entry;
 	int result = undo_log_cursor_seek(cursor, INT64_MAX, false, &key);
 
 	while (result >= 0 && (result = undo_log_cursor_next(cursor, &entry, ret_error)) > 0) {
-		if (!is_delete(entry, reader->present.path))
+		if (!is_delete(entry, path))
 			continue;
 		result = undo_log_cursor_read(cursor, entry, ret_znode, ret_error);
-		if (result == 0 && ret_znode->stat.czxid == czxid)
+		if (result == 0 && (is_any || ret_znode->stat.czxid == czxid))
 			return 0;
 	}
 	return result < 0 ? result : -ERANGE;
 }
 
 int undo_log_read_last_acls(struct undo_log_reader *reader, struct bytes path, zxid_t czxid,
-			    struct zk_acls *ret_acls, struct error *ret_error)
+			    struct undo_log_last_acls *ret_acls, struct error *ret_error)
 {
 	int error = undo_log_reader_ask(reader, path, UNDO_LOG_WANT_STAT, ret_error);
-	struct undo_log_record znode = reader->present.znode;
+	struct undo_log_record newest = reader->present.znode, own;
 
-	if (!error && !(reader->present.exists && znode.stat.czxid == czxid))
-		error = find_deleted(reader, czxid, &znode, ret_error);
+	if (!error && !reader->present.exists)
+		error = find_deleted(reader, ANY_CZXID, &newest, ret_error);
+	own = newest;
+	if (!error && own.stat.czxid != czxid)
+		error = find_deleted(reader, czxid, &own, ret_error);
 	error = undo_log_reader_finish(reader, error, ret_error);
 	if (error)
 		return error;
-	znode.data = BYTES_NULL;
-	keep_bytes(&znode, &reader->last_acls_bytes);
-	*ret_acls = znode.acls;
-	return znode.txn_type == UNDO_LOG_TXN_BRIDGE ? UNDO_LOG_DELETED_IN_GAP : 0;
+	own.data = newest.data = BYTES_NULL;
+	keep_bytes(&own, &reader->last_acls_bytes);
+	keep_bytes(&newest, &reader->newest_acls_bytes);
+	*ret_acls = (struct undo_log_last_acls){.own = own.acls, .newest = newest.acls};
+	return own.txn_type == UNDO_LOG_TXN_BRIDGE || newest.txn_type == UNDO_LOG_TXN_BRIDGE
+		       ? UNDO_LOG_DELETED_IN_GAP
+		       : 0;
 }
 
 /* The search jumps from any write of a znode to its create, so a busy znode costs no more. */

@@ -29,12 +29,15 @@ struct undo_log_reader {
 	struct undo_log *undo_log;
 	struct undo_log_present present;
 	struct undo_log_cursor cursor;
+	/* It finds the newest delete of a path, so that each cursor can keep its extent. */
+	struct undo_log_cursor newest_cursor;
 	struct undo_log_walk walk;
 	struct undo_log_listings listings;
 	struct buf value; /* Deltas are applied to it. */
 	/* These hold what each function has returned. */
 	struct buf znode_bytes;
 	struct buf last_acls_bytes;
+	struct buf newest_acls_bytes;
 	struct buf znode_acls_bytes;
 	struct buf change_acls_bytes;
 	struct buf result_bytes;

@@ -144,14 +144,20 @@ int undo_log_read_metadata(struct undo_log_reader *reader, zxid_t zxid, struct b
 int undo_log_read_children(struct undo_log_reader *reader, zxid_t zxid, struct bytes path,
 			   struct jute_strings *ret_names, struct error *ret_error);
 
+/* Each is the ACL that a znode has at present, or the one that it was deleted with. */
+struct undo_log_last_acls {
+	struct zk_acls own;
+	struct zk_acls newest; /* of the path's newest znode, which may be the same one */
+};
+
 /*
- * The present ACL of the znode with that path and czxid, or the one that it was deleted with.
- * -ERANGE if the delete is not in the span, which may have shrunk since the caller saw the znode.
- * UNDO_LOG_DELETED_IN_GAP: the ACL is that from before the gap, and may have changed in it.
+ * The last ACLs for the znode with that path and czxid.
+ * -ERANGE if its delete is not in the span, which may have shrunk since the caller saw the znode.
+ * UNDO_LOG_DELETED_IN_GAP: one of them is that from before the gap, and may have changed in it.
  */
 enum { UNDO_LOG_DELETED_IN_GAP = 1 };
 int undo_log_read_last_acls(struct undo_log_reader *reader, struct bytes path, zxid_t czxid,
-			    struct zk_acls *ret_acls, struct error *ret_error);
+			    struct undo_log_last_acls *ret_acls, struct error *ret_error);
 
 /*
  * The highest sequence counter with which any znode of that path was deleted in the span. It is 0

@@ -178,6 +178,7 @@ static void znode_write(struct buf *buf, const struct zk_past_znode *znode)
 	zk_acls_write(buf, &znode->last_acls);
 	jute_write_strings(buf, &znode->children);
 	jute_write_int(buf, znode->lost_counter);
+	zk_acls_write(buf, &znode->newest_acls);
 }
 
 static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_znode)
@@ -191,6 +192,8 @@ static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_zno
 	ret_znode->last_acls = zk_acls_read(reader);
 	ret_znode->children = jute_read_strings(reader);
 	ret_znode->lost_counter = jute_left(reader) > 0 ? jute_read_int(reader) : -1;
+	ret_znode->newest_acls =
+		jute_left(reader) > 0 ? zk_acls_read(reader) : ret_znode->last_acls;
 }
 
 static void log_write(struct buf *buf, const struct zk_past_log *log)

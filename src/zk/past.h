@@ -28,7 +28,8 @@
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
  *	  RESOLVE  long time, bool unbroken (not from 1.0.0)
  *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
- *	           vector<ACL> last, vector<ustring> children, int lost counter (not from 1.0.0)
+ *	           vector<ACL> last, vector<ustring> children, int lost counter (not from 1.0.0),
+ *	           vector<ACL> newest (not from 1.x)
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes,
  *	           moment end, moment older (not from 1.0.0)
  *	moment     long zxid, long time
@@ -37,8 +38,9 @@
  *
  * A later version may append fields to a question, an answer and a change.
  *
- * Permissions. A znode of the past is read under two ACLs: that of the time, and the last one of
- * the same znode. A log leaves out the changes of znodes that the client may not read.
+ * Permissions. A znode of the past is read under three ACLs: that of the time, the last one of the
+ * same znode, and the newest one of its path. A log leaves out the changes of znodes that the
+ * client may not read.
  *
  * Erasing needs no opcode. The super user creates a child of ZK_PAST_ERASED_PATH whose data is a
  * path. Servers then forget what that path, and everything below it, was before the child's czxid.
@@ -107,8 +109,9 @@ struct zk_past_znode {
 	int32_t perms;  /* what the ACL of that time alone grants this client */
 	/* A part that was not asked for is null. */
 	struct bytes data;
-	struct zk_acls acls;      /* Without ADMIN, the hash of a digest is "x". */
-	struct zk_acls last_acls; /* of the same znode, now or when it was deleted; with acls */
+	struct zk_acls acls;        /* Without ADMIN, the hash of a digest is "x". */
+	struct zk_acls last_acls;   /* of the same znode, now or when it was deleted; with acls */
+	struct zk_acls newest_acls; /* the same for the newest znode of this path */
 	struct jute_strings children;
 	/*
 	 * The highest sequence counter of all deleted znodes of this path, or 0 if this znode still

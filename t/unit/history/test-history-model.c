@@ -75,6 +75,8 @@ struct model {
 	uint32_t index;
 	bool is_in_multi;
 	size_t gap_count;
+	/* Of the newest ACL of each path, also after a delete; 0 before its first write. */
+	uint32_t newest_acls_crcs[PATH_COUNT];
 	struct zk_acls acls[ACLS_COUNT];
 	struct buf acls_memory[2];
 	size_t answered;
@@ -262,12 +264,15 @@ static struct txn_record next_operation(struct model *model)
 	uint32_t old_crc = shadow_crc(model, at);
 	bool is_create = record.type != ZK_OP_DELETE && record.type != ZK_OP_SET_DATA &&
 			 record.type != ZK_OP_SET_ACL;
+	const struct znode *znode;
 
 	if (apply_to_shadow(model, record))
 		expect_change(model, is_create ? ZK_OP_CREATE : record.type, paths[at],
 			      is_create                       ? crc_of(record.create.data)
 			      : record.type == ZK_OP_SET_DATA ? crc_of(record.set_data.data)
 							      : old_crc);
+	if ((znode = tree_find(model->shadow, bytes_of_text(paths[at]))))
+		model->newest_acls_crcs[at] = crc_of(acl_list_acls(znode->acls).encoded);
 	return record;
 }
 
@@ -348,7 +353,7 @@ static void check_znode(struct model *model, zxid_t zxid, size_t at,
 	const char *expected = model->moments[zxid].znodes[at];
 	struct undo_log_znode znode;
 	struct jute_strings names;
-	struct zk_acls last;
+	struct undo_log_last_acls last;
 	uint32_t sum = 0;
 	char *found;
 	int error = undo_log_read_znode(recording->reader, zxid, path, &znode, &recording->why);
@@ -375,6 +380,10 @@ static void check_znode(struct model *model, zxid_t zxid, size_t at,
 	assert_in_range(undo_log_read_last_acls(recording->reader, path, znode.stat.czxid, &last,
 						&recording->why),
 			0, model->gap_count > 0 ? UNDO_LOG_DELETED_IN_GAP : 0);
+	/* A gap can hide the newest znode only if that is gone. */
+	if (model->newest_acls_crcs[at] != 0 &&
+	    (model->gap_count == 0 || tree_find(recording->tree, path)))
+		assert_int_equal(crc_of(last.newest.encoded), model->newest_acls_crcs[at]);
 }
 
 static void check_change(struct model *model, const struct undo_log_change *found,

@@ -588,11 +588,11 @@ static void test_a_delta_for_another_value_is_an_error(void **state)
 
 /* ---- ACLs and authors ---- */
 
-static void test_the_last_acl_is_that_of_the_same_znode(void **state)
+static void test_the_last_acls_are_those_of_the_same_and_the_newest_znode(void **state)
 {
 	struct recording *recording = *state;
 	const struct bytes path = bytes_of_text("/a");
-	struct zk_acls acls;
+	struct undo_log_last_acls acls;
 	zxid_t first, second;
 
 	recording_start(recording);
@@ -606,10 +606,12 @@ static void test_the_last_acl_is_that_of_the_same_znode(void **state)
 
 		assert_int_equal(
 			undo_log_read_last_acls(reader, path, first, &acls, &recording->why), 0);
-		assert_true(bytes_equal(acls.encoded, zk_acls_read_only().encoded));
+		assert_true(bytes_equal(acls.own.encoded, zk_acls_read_only().encoded));
+		assert_true(bytes_equal(acls.newest.encoded, zk_acls_open().encoded));
 		assert_int_equal(
 			undo_log_read_last_acls(reader, path, second, &acls, &recording->why), 0);
-		assert_true(bytes_equal(acls.encoded, zk_acls_open().encoded));
+		assert_true(bytes_equal(acls.own.encoded, zk_acls_open().encoded));
+		assert_true(bytes_equal(acls.newest.encoded, zk_acls_open().encoded));
 		recording_delete(recording, "/a");
 	}
 }
@@ -617,7 +619,7 @@ static void test_the_last_acl_is_that_of_the_same_znode(void **state)
 static void test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing(void **state)
 {
 	struct recording *recording = *state;
-	struct zk_acls acls;
+	struct undo_log_last_acls acls;
 	zxid_t czxid;
 
 	recording->options.size_max = 128 << 10;
@@ -688,7 +690,7 @@ int main(void)
 		TEST(test_small_edits_take_little_space_and_read_back_whole),
 		TEST(test_an_erase_removes_deltas_and_keeps_the_later_ones),
 		TEST(test_a_delta_for_another_value_is_an_error),
-		TEST(test_the_last_acl_is_that_of_the_same_znode),
+		TEST(test_the_last_acls_are_those_of_the_same_and_the_newest_znode),
 		TEST(test_a_znode_whose_delete_has_left_the_span_is_not_reported_missing),
 		TEST(test_an_author_is_that_of_the_transaction_pointed_to_or_unknown),
 	};
