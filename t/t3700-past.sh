@@ -126,11 +126,21 @@ do
 	EOT
 done
 
-test_expect_success 'a delete does not lift that, and a new znode of the same name changes nothing' - <<\EOT
+test_expect_success 'a delete does not lift that, and a later file adds its mode' - <<\EOT
 	echo secret >a/gone && echo public >a/again && now &&
 	chmod 600 a/gone && rm a/gone a/again && echo public >a/gone && (umask 077 && : >a/again) &&
 	denied cat $then/gone &&
-	other cat $then/again
+	denied cat $then/again &&
+	rm a/again && sync b &&
+	denied cat b/${then#a/}/again && cat $then/again
+EOT
+
+test_expect_success 'so does that of a file that is renamed over it, or of a new directory' - <<\EOT
+	mkdir a/remade && echo secret | tee a/over a/remade/f && now &&
+	other cat $then/over $then/remade/f &&
+	(umask 077 && echo secret >a/over.new) && mv a/over.new a/over &&
+	rm -r a/remade && mkdir -m 700 a/remade &&
+	denied cat $then/over && denied cat $then/remade/f && denied ls $then/remade
 EOT
 
 test_expect_success 'a later ACL applies to the next open' - <<\EOT

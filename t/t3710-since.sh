@@ -114,6 +114,13 @@ test_expect_success 'other users get no names of directories that were private t
 	test_cmp expected actual
 EOT
 
+test_expect_success 'nor of a directory that was removed, and made again as a private one' - <<\EOT
+	from=$(next_zxid a) &&
+	mkdir a/remade && touch a/remade/secret && rm -r a/remade && mkdir -m 700 a/remade &&
+	so_far a/.zkfs/since/$from other >actual &&
+	test_grep 'DELETED /remade$' actual && ! grep secret actual
+EOT
+
 test_expect_success 'a start outside the history is an error' - <<\EOT
 	test_fails_with 'out of range' cat a/.zkfs/since/1d &&
 	test_fails_with 'out of range' cat a/.zkfs/since/0x7fffffff00000000 &&

@@ -31,7 +31,9 @@ static struct lookup *lookup_begin(struct request *request, struct old *dir, con
 /* In a directory whose mode has changed since, each user's lookup must come here. */
 static double entry_timeout(const struct old *dir)
 {
-	if (dir && (attrs_differences(&dir->attrs, &dir->last_attrs) & ATTRS_ACCESS))
+	if (dir && ((attrs_differences(&dir->attrs, &dir->last_attrs) |
+		     attrs_differences(&dir->attrs, &dir->newest_attrs)) &
+		    ATTRS_ACCESS))
 		return 0;
 	return OLD_ENTRY_MS / 1000.0;
 }

@@ -68,10 +68,11 @@ struct old {
 	enum attrs_type type;
 	struct zk_stat stat;
 	struct attrs attrs;
-	struct attrs last_attrs; /* today's, or those with which the znode was deleted */
-	struct value *value;     /* or NULL */
-	struct value *names;     /* the encoded list of children, or NULL */
-	unsigned spent;          /* OLD_VALUE and OLD_NAMES: an open has used them */
+	struct attrs last_attrs;   /* today's, or those with which the znode was deleted */
+	struct attrs newest_attrs; /* the same for the newest znode of its path */
+	struct value *value;       /* or NULL */
+	struct value *names;       /* the encoded list of children, or NULL */
+	unsigned spent;            /* OLD_VALUE and OLD_NAMES: an open has used them */
 	bool is_answered;
 	struct old_stamp answered;
 	bool is_asking;

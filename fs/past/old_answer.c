@@ -125,6 +125,7 @@ static int take_answer(struct old *old, const struct zk_past_znode *znode)
 	old->stat = *stat;
 	old->attrs = old_attrs_of(&znode->acls);
 	old->last_attrs = old_attrs_of(&znode->last_acls);
+	old->newest_attrs = old_attrs_of(&znode->newest_acls);
 	if (old->asked_whole != OLD_NAMES && bytes_size(znode->data) == (size_t)stat->data_length)
 		take_part(old, OLD_VALUE, &old->value, znode->data);
 	if (stat->num_children == 0)

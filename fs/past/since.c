@@ -142,7 +142,8 @@ static void on_dir(void *data, int error, const struct zk_past_answer *answer)
 	if (is_passing(error))
 		fail(since, error);
 	else if (!error && may_list(since, &answer->znode.acls) &&
-		 may_list(since, &answer->znode.last_acls))
+		 may_list(since, &answer->znode.last_acls) &&
+		 may_list(since, &answer->znode.newest_acls))
 		note_verdict(since, VERDICT_SHOWN);
 	else if (!error || error == EACCES)
 		note_verdict(since, VERDICT_HIDDEN);

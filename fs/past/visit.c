@@ -24,10 +24,11 @@ static bool permits(const struct visit *visit, const struct old *old, enum attrs
 {
 	const struct znode *today = znode_peek(old->past->fs, bytes_of_text(old->path));
 
-	if (today && today->acl.is_known && today->acl.czxid == old->stat.czxid &&
+	if (today && today->acl.is_known && today->acl.czxid >= old->stat.czxid &&
 	    !credentials_permit(visit->credentials, &today->attrs, type, want))
 		return false;
-	return credentials_permit(visit->credentials, &old->last_attrs, type, want);
+	return credentials_permit(visit->credentials, &old->last_attrs, type, want) &&
+	       credentials_permit(visit->credentials, &old->newest_attrs, type, want);
 }
 
 static struct old *znode_of(struct old *old)
