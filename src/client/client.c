@@ -585,6 +585,11 @@ const char *client_sasl_error(const struct client *client)
 	return client->sasl_has_failed ? client->last_error : NULL;
 }
 
+const struct conn *client_conn(const struct client *client)
+{
+	return client->conn;
+}
+
 const char *client_peer_host(const struct client *client)
 {
 	return client->conn ? conn_peer_host(client->conn) : "";

@@ -132,5 +132,7 @@ const char *client_sasl_error(const struct client *client);
  */
 const char *client_peer_host(const struct client *client);
 uint16_t client_peer_port(const struct client *client);
+/* The connection itself, or NULL. It is valid until the loop turns. */
+const struct conn *client_conn(const struct client *client);
 
 #endif

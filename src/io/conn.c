@@ -335,6 +335,16 @@ uint16_t conn_peer_port(const struct conn *conn)
 	return conn->peer_port;
 }
 
+void conn_own_end(const struct conn *conn, char ret_text[CONN_ADDRESS_SIZE])
+{
+	union address address;
+	int size = sizeof(address);
+
+	*ret_text = '\0';
+	if (uv_tcp_getsockname(&conn->tcp, &address.any, &size) == 0)
+		address_text(&address.any, ret_text);
+}
+
 bool conn_is_local(const struct conn *conn)
 {
 	char host[ADDRESS_TEXT_SIZE];

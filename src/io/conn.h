@@ -280,6 +280,8 @@ enum { CONN_ADDRESS_SIZE = 80 };
 const char *conn_peer(const struct conn *conn);
 const char *conn_peer_host(const struct conn *conn);
 uint16_t conn_peer_port(const struct conn *conn);
+/* This end of the connection, in the form of conn_peer. */
+void conn_own_end(const struct conn *conn, char ret_text[CONN_ADDRESS_SIZE]);
 /* Return whether the peer has the address that a client on this machine gets by default. */
 bool conn_is_local(const struct conn *conn);
 
