@@ -210,12 +210,12 @@ test_expect_success 'the page shows the history of a znode, under the same rules
 	test_grep "before=0x" out
 '
 
-test_expect_success 'only the super user erases' '
+test_expect_success 'from elsewhere, only the super user erases' '
 	cli create /keys &&
 	cli create /keys/db hunter2-hunter2 &&
 	at=/zookeeper/at/$(now) &&
 	cli set /keys/db harmless &&
-	test_fails_with "Only the super user" as alice erase /keys &&
+	test_fails_with "Only the super user" from_afar as alice erase /keys &&
 	test_fails_with "nsufficient permission" cli create /zookeeper/erased &&
 	test_equal hunter2-hunter2 "$(cli get "$at/keys/db")"
 '

@@ -26,7 +26,7 @@ history_lacks () {
 test_expect_success 'erase -n writes nothing, and still needs the super user' '
 	start_zkfsd server "$super_digest" &&
 	as super erase -n /app >out && test_grep "Would erase" out &&
-	test_fails_with "Only the super user" as alice erase -n /app &&
+	test_fails_with "Only the super user" from_afar as alice erase -n /app &&
 	test_equal "[config, quota]" "$(cli ls /zookeeper)"
 '
 

@@ -42,7 +42,7 @@ test_expect_success 'an erase reaches a member that was down' '
 	stop_member "$down" &&
 	grep -rq hunter2 "$down"/data/zkfs-1/history* &&
 	on 4 &&
-	test_fails_with "Only the super user" cli erase /key &&
+	test_fails_with "Only the super user" from_afar cli erase /key &&
 	as super erase /key &&
 	start_member zkfsd "$down" &&
 	for member in $members

@@ -49,6 +49,14 @@ test_expect_success 'the release erases a private name, and no member reveals it
 	test_fails_with "nsufficient permission" cli get $record
 '
 
+test_expect_success "a member's owner erases without a login, whoever leads" '
+	on 1 &&
+	cli create /owned hunter2 && at=/zookeeper/at/$(now) && cli delete /owned &&
+	cli erase /owned &&
+	on 2 &&
+	test_fails_with "was erased" cli get "$at/owned"
+'
+
 test_expect_success 'after an upgrade, the records that the release stored stop no walk' '
 	stop_member 2 &&
 	start_member zkfsd 2 &&

@@ -1,7 +1,8 @@
 #include "replica/driver/driver_past.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
-#include <unistd.h>
+#include <string.h>
 
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -90,42 +91,49 @@ void driver_repeat_erases(struct driver *driver)
 	driver->past->erases_czxid = -1;
 }
 
-/* The parts of the batch's first request if that is a ZK_PAST_RESOLVE, or 0. */
-static int32_t resolve_parts_of(struct bytes batch)
-{
-	struct zk_path_watch_request request;
-	struct zk_past_question question;
-	struct jute_reader reader;
-	struct bytes body;
+/* ---- the server's owner ---- */
 
-	jute_reader_init(&reader, batch.data, bytes_size(batch), bytes_size(batch));
-	(void)jute_read_int(&reader); /* the opcode */
-	body = jute_read_buffer(&reader);
-	jute_reader_init(&reader, body.data, bytes_size(body), bytes_size(body));
-	zk_path_watch_request_read(&reader, &request);
-	if (!bytes_equal_text(request.path, ZK_PAST_PATH))
-		return 0;
-	zk_past_question_read(&reader, &question);
-	return !reader.error && question.kind == ZK_PAST_RESOLVE ? question.parts : 0;
+/* A copy of the data directory may have the key's file, so a key is soon replaced. */
+enum { KEY_LIFETIME_US = 10 * 1000 * 1000 };
+
+static bool renew_key(struct driver_past *past, int64_t now_us)
+{
+	struct zk_erase_key key = {.label = ZK_ERASE_KEY_LABEL};
+
+	if (now_us < past->key_end_us)
+		return true;
+	if (uv_random(NULL, NULL, key.secret, sizeof(key.secret), 0, NULL) < 0)
+		return false;
+	past->key = key;
+	past->key_end_us = now_us + KEY_LIFETIME_US;
+	return true;
 }
 
-/* These two users can change the data directory anyway. */
-static bool is_owner(const struct conn *conn)
+static void prepare_owner(struct driver *driver, struct past_job *job, const struct conn *conn)
 {
-	uid_t user;
+	struct past_owner *owner = &job->server_owner;
+	char own_end[CONN_ADDRESS_SIZE];
 
-	return conn && conn_peer_user(conn, &user) == 0 && (user == 0 || user == geteuid());
+	if (!memmem(job->requests.data, job->requests.size, ZK_ERASE_OWNER_PATH,
+		    strlen(ZK_ERASE_OWNER_PATH)) ||
+	    !conn || !conn_is_local(conn) || !renew_key(driver->past, job->begun_us))
+		return;
+	owner->key = driver->past->key;
+	conn_own_end(conn, own_end);
+	if (zk_erase_make_proof(bytes_of(&owner->key, sizeof(owner->key)), conn_peer(conn), own_end,
+				&owner->proof))
+		owner->directory = driver->data_path;
 }
 
-static void let_owner_erase(struct driver *driver, const struct server_action *action,
-			    const struct conn *conn)
+static void admit_owner(struct driver *driver, const struct past_job *job)
 {
-	int32_t parts = driver->config->mount.is_embedded ? resolve_parts_of(action->bytes) : 0;
 	struct server *server = replica_clients_server(driver->replica);
 
-	if (server && (parts == ZK_ERASE_BEGIN || parts == ZK_ERASE_END))
-		server_connection_set_super(server, action->connection,
-					    parts == ZK_ERASE_BEGIN && is_owner(conn));
+	if (!server)
+		return;
+	server_connection_allow_erase(server, job->asker.connection);
+	log_info("history", "session 0x%" PRIx64 " can read the data directory, and may erase",
+		 (uint64_t)job->session_id);
 }
 
 /* ---- jobs ---- */
@@ -190,6 +198,8 @@ static void answer_client(struct past_job *job)
 
 	if (job->replies.size > 0 && !driver_is_over(driver)) {
 		driver_enter(driver);
+		if (job->server_owner.is_proven)
+			admit_owner(driver, job);
 		replica_client_past_answered(driver->replica, job->asker.connection,
 					     buf_bytes(&job->replies));
 		driver_pump(driver);
@@ -202,9 +212,11 @@ bool driver_ask_past(struct driver *driver, const struct server_action *action,
 {
 	struct auth_ids ids = replica_client_ids(driver->replica, action->connection);
 	struct past_job *job = driver_new_past_job(driver, &ids);
+	const struct server *server = replica_clients_server(driver->replica);
 
-	let_owner_erase(driver, action, conn);
+	job->reads_all |= server && server_connection_may_erase(server, action->connection);
 	buf_append(&job->requests, action->bytes.data, bytes_size(action->bytes));
+	prepare_owner(driver, job, conn);
 	job->asker.connection = action->connection;
 	job->session_id = driver_session_of(driver, action->connection);
 	job->done = answer_client;

@@ -12,6 +12,8 @@ struct driver_past {
 	struct blob *erases;
 	zxid_t erases_czxid;
 	zxid_t erases_pzxid;
+	struct zk_erase_key key; /* It is made when a client asks for it. */
+	int64_t key_end_us;
 };
 
 /* A job for a client with those ids. The caller adds requests and `done`, and submits it. */

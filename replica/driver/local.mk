@@ -37,6 +37,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/group_check.c %D%/group_check.h \
 	%D%/past_access.c %D%/past_changed.c %D%/past_log.c %D%/past_znode.c \
 	%D%/past_job.c %D%/past_job.h \
+	%D%/past_owner.c \
 	%D%/past_pool.c %D%/past_pool.h \
 	%D%/preflight.c %D%/preflight.h \
 	%D%/tls_setup.c %D%/tls_setup.h \

@@ -299,6 +299,8 @@ static enum zk_code answer_request(struct past_inquiry *inquiry, int32_t opcode,
 		(void)jute_read_boolean(&reader);
 	if (bytes_equal_text(path, ZK_CHANGED_PATH))
 		return answer_changed(inquiry, &reader, out);
+	if (bytes_equal_text(path, ZK_ERASE_OWNER_PATH))
+		return past_answer_owner(&inquiry->job->server_owner, &reader, out);
 	if (is_question)
 		zk_past_question_read(&reader, &inquiry->question);
 	if (reader.error)

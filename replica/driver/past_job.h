@@ -7,7 +7,17 @@
 #include "src/base/blob.h"
 #include "src/base/list.h"
 #include "src/zk/changed.h"
+#include "src/zk/erase.h"
 #include "src/zk/past.h"
+
+/* What the requests of src/zk/erase.h depend on. */
+struct past_owner {
+	const char
+		*directory; /* NULL: the client is on another machine, or asks for no such thing */
+	struct zk_erase_key key;
+	struct zk_erase_proof proof; /* the right one for this connection */
+	bool is_proven;              /* The job sets it. */
+};
 
 /*
  * A job is a batch of requests about the past from one client, with a copy of all that their
@@ -18,6 +28,7 @@
  *	past_znode.c    one znode
  *	past_log.c      a page of changes
  *	past_changed.c  the paths that have changed since a zxid
+ *	past_owner.c    the proof that a client may erase
  */
 struct past_job {
 	struct list link;
@@ -30,7 +41,7 @@ struct past_job {
 
 	struct auth auth;
 	const struct auth_rules *rules;
-	bool reads_all; /* skipACL, or the super user */
+	bool reads_all; /* skipACL, the super user, or an owner who erases */
 	bool sees_authors;
 	bool has_extended_types;
 	bool is_standalone;
@@ -39,6 +50,7 @@ struct past_job {
 	zxid_t applied_zxid; /* The same, or the start of an epoch that has no transaction yet. */
 	struct blob *erases; /* the table that past_access.c describes, or NULL */
 	int64_t begun_us;    /* when the loop made the job */
+	struct past_owner server_owner;
 
 	/* It is called on the loop, also if the job was cancelled: then there are no replies. */
 	void (*done)(struct past_job *job);
@@ -56,7 +68,7 @@ void past_job_run(struct past_job *job, struct undo_log_reader *reader);
 
 /* One question and its answer. The answer's spans point into this struct or into the reader. */
 struct past_inquiry {
-	const struct past_job *job;
+	struct past_job *job;
 	struct undo_log_reader *reader;
 	int64_t due_us;      /* A log pauses at this time, so that other clients get their turn. */
 	size_t lookup_count; /* A log has examined so many changes and directories. */
@@ -74,6 +86,10 @@ int past_name_span(struct past_inquiry *inquiry); /* The sentence is its result.
 /* Append the answer, which may be a refusal. The reader may be NULL. */
 void past_answer_changed(const struct past_job *job, struct undo_log_reader *reader,
 			 const struct zk_changed_question *question, struct buf *out);
+
+/* The reader stands after the getData's record. Nothing is appended unless the result is ZK_OK. */
+enum zk_code past_answer_owner(struct past_owner *owner, struct jute_reader *reader,
+			       struct buf *out);
 
 /* Those of the wanted permissions that this one ACL gives the client. */
 int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int32_t wanted);

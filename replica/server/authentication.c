@@ -148,36 +148,6 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 	answer_sasl(server, connection, xid, ZK_OK, step->token);
 }
 
-/* ---- the owner of an embedded server ---- */
-
-static const char owner_id[] = "owner";
-
-static void remove_owner(struct auth *auth)
-{
-	struct auth_ids ids = auth_get_ids(auth);
-	struct auth_id id;
-
-	for (size_t at = 0, begin = 0; auth_ids_next(&ids, &at, &id); begin = at) {
-		if (!bytes_equal_text(id.scheme, "super") || !bytes_equal_text(id.id, owner_id))
-			continue;
-		memmove(auth->encoded.data + begin, auth->encoded.data + at,
-			auth->encoded.size - at);
-		buf_truncate(&auth->encoded, auth->encoded.size - (at - begin));
-		auth->count--;
-		return;
-	}
-}
-
-void server_connection_set_super(struct server *server, connection_id_t id, bool is_super)
-{
-	struct connection *connection = connection_find(server, id);
-
-	if (connection && is_super)
-		auth_add_id(&connection->auth, "super", bytes_of_text(owner_id));
-	else if (connection)
-		remove_owner(&connection->auth);
-}
-
 /* ---- who must be somebody ---- */
 
 /* AuthenticationHelper: false, and the connection ends. */

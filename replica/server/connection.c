@@ -52,6 +52,9 @@ void connection_free(struct server *server, struct connection *connection)
 	list_for_each_safe (&connection->backlog, at)
 		free(list_item(at, struct backlog_frame, link));
 	auth_release(&connection->auth);
+	if (connection->erase_auth)
+		auth_release(connection->erase_auth);
+	free(connection->erase_auth);
 	buf_release(&connection->sasl_token);
 	buf_release(&connection->past_batch);
 	buf_release(&connection->out);

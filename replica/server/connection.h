@@ -159,8 +159,9 @@ struct connection {
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
 	zxid_t unreported_zxid;  /* its watches may have missed this change (zk/unreported.h) */
 	struct auth auth;
-	int64_t sasl_xid;      /* while PAUSE_SASL, as is the next */
-	struct buf sasl_token; /* SERVER_SASL names it */
+	struct auth *erase_auth; /* NULL, or the ids for its records of erases (past.h) */
+	int64_t sasl_xid;        /* while PAUSE_SASL, as is the next */
+	struct buf sasl_token;   /* SERVER_SASL names it */
 	struct watcher watcher;
 	struct list queue; /* struct queued */
 	size_t queue_count;

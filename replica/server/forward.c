@@ -4,6 +4,7 @@
 #include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
+#include "replica/server/past.h"
 #include "replica/server/queue.h"
 #include "replica/tree/request.h"
 #include "src/base/endian.h"
@@ -42,7 +43,7 @@ static void send_request(struct server *server, session_id_t session_id, int32_t
 void forward_send_for(struct server *server, const struct connection *connection, int32_t xid,
 		      int32_t opcode, struct bytes body)
 {
-	const struct auth_ids ids = auth_get_ids(&connection->auth);
+	const struct auth_ids ids = past_ids_for(connection, opcode, body);
 
 	send_request(server, connection->session_id, xid, opcode, body, &ids);
 }

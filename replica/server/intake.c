@@ -212,7 +212,7 @@ static void propose(struct server *server, struct connection *connection,
 static void take_write(struct server *server, struct connection *connection,
 		       const struct client_request *request)
 {
-	struct auth_ids ids = auth_get_ids(&connection->auth);
+	struct auth_ids ids = past_ids_for(connection, request->opcode, request->body);
 	enum zk_code code = past_check_write(server, request->opcode, request->body, &ids);
 
 	/* An opcode that is not offered is answered like an unknown one. */

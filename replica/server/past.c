@@ -7,7 +7,9 @@
 #include "replica/server/usage.h"
 #include "replica/tree/request.h"
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 #include "src/zk/changed.h"
+#include "src/zk/erase.h"
 #include "src/zk/opcode.h"
 #include "src/zk/past.h"
 #include "src/zk/path.h"
@@ -54,7 +56,8 @@ bool past_is_asked(const struct server *server, const struct client_request *req
 	switch (request->opcode) {
 	case ZK_OP_GET_DATA:
 		return bytes_equal_text(path, ZK_PAST_PATH) ||
-		       bytes_equal_text(path, ZK_CHANGED_PATH) || past_has_path(server, path);
+		       bytes_equal_text(path, ZK_CHANGED_PATH) ||
+		       bytes_equal_text(path, ZK_ERASE_OWNER_PATH) || past_has_path(server, path);
 	case ZK_OP_EXISTS:
 	case ZK_OP_GET_CHILDREN:
 	case ZK_OP_GET_CHILDREN2:
@@ -184,4 +187,34 @@ enum zk_code past_check_write(const struct server *server, int32_t opcode, struc
 	while (code == ZK_OK && request_multi_next(&multi, &part))
 		code = check_path(server, request_path(&part), ids);
 	return code;
+}
+
+/* ---- the server's owner ---- */
+
+void server_connection_allow_erase(struct server *server, connection_id_t id)
+{
+	struct connection *connection = connection_find(server, id);
+	struct auth_ids ids;
+
+	if (!connection || connection->erase_auth)
+		return;
+	ids = auth_get_ids(&connection->auth);
+	connection->erase_auth = mem_alloc(sizeof(*connection->erase_auth));
+	auth_init(connection->erase_auth, auth_ids_address(&ids));
+	auth_add_id(connection->erase_auth, "super", bytes_of_text("owner"));
+}
+
+bool server_connection_may_erase(const struct server *server, connection_id_t id)
+{
+	const struct connection *connection = connection_find(server, id);
+
+	return connection && connection->erase_auth;
+}
+
+struct auth_ids past_ids_for(const struct connection *connection, int32_t opcode, struct bytes body)
+{
+	bool is_erase = connection->erase_auth && zk_opcode_is_create(opcode) &&
+			zk_path_is_within(system_path_of(body), bytes_of_text(ZK_PAST_ERASED_PATH));
+
+	return auth_get_ids(is_erase ? connection->erase_auth : &connection->auth);
 }

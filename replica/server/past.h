@@ -30,5 +30,11 @@ bool past_fail_overdue(struct server *server, struct connection *connection);
 /* The past is read-only, and only the super user erases it. Any other write gets ZK_OK. */
 enum zk_code past_check_write(const struct server *server, int32_t opcode, struct bytes body,
 			      const struct auth_ids *ids);
+/*
+ * The ids under which a connection's request is checked. The server's owner is the super user for
+ * the create of an erase's record alone, which any leader then accepts.
+ */
+struct auth_ids past_ids_for(const struct connection *connection, int32_t opcode,
+			     struct bytes body);
 
 #endif

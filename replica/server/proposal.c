@@ -5,6 +5,7 @@
 #include "replica/server/action.h"
 #include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
+#include "replica/server/past.h"
 #include "replica/server/queue.h"
 #include "replica/server/usage.h"
 #include "src/base/assert.h"
@@ -155,7 +156,7 @@ void proposal_send_write(struct server *server, struct queued *queued,
 		.cxid = request->cxid,
 		.opcode = request->opcode,
 		.body = request->body,
-		.ids = auth_get_ids(&connection->auth),
+		.ids = past_ids_for(connection, request->opcode, request->body),
 	};
 
 	if (!proposal_make(server, &prep)) {

@@ -262,8 +262,9 @@ void server_connection_certified(struct server *server, connection_id_t connecti
  */
 void server_connection_is_own(struct server *server, connection_id_t connection);
 
-/* Give a connection the rights of the super user, or take back those given here. Not an event. */
-void server_connection_set_super(struct server *server, connection_id_t connection, bool is_super);
+/* The client has proved that it may erase (src/zk/erase.h). It may be gone. Not an event. */
+void server_connection_allow_erase(struct server *server, connection_id_t connection);
+bool server_connection_may_erase(const struct server *server, connection_id_t connection);
 
 /* This is jute_maxbuffer, until the connection reads Keeper's flags. Not an event. */
 size_t server_frame_size_max(const struct server *server, connection_id_t connection);

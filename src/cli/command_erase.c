@@ -322,7 +322,7 @@ static void name_kept_files(struct shell *shell)
 }
 
 /* The search comes first, because it compares values. If it fails, what is known is erased. */
-static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
+static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run, bool is_owner)
 {
 	struct erase erase = {.shell = shell, .path = path, .is_dry_run = is_dry_run};
 	int status = renames_read(shell, &erase.renames);
@@ -334,8 +334,12 @@ static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 	if (erase_paths(&erase) != SHELL_OK || erase.renames.has_hole)
 		status = SHELL_FAILED;
 	if (erase.renames.is_incomplete || erase.renames.has_hole)
-		(void)shell_fail(shell, "The history that was searched for renames is incomplete, "
-					"so the values may remain under other names");
+		(void)shell_fail(shell,
+				 "The history that was searched for renames is incomplete, "
+				 "so the values may remain under other names%s",
+				 is_owner ? ". In an ensemble, repeat the command on the other "
+					    "members' machines"
+					  : "");
 	name_kept_files(shell);
 	map_release(&erase.others);
 	renames_release(&erase.renames);
@@ -345,14 +349,16 @@ static int erase_all(struct shell *shell, struct bytes path, bool is_dry_run)
 int command_erase(struct shell *shell, const struct arguments *arguments)
 {
 	char *whole = shell_path(shell, arguments->operands[0]);
+	struct erase_owner owner = {0};
 	int status;
 
 	if (!whole)
 		return SHELL_FAILED;
-	status = erase_begin(shell, arguments_have(arguments, "n"));
+	status = erase_begin(shell, arguments_have(arguments, "n"), &owner);
 	if (status == SHELL_OK)
-		status = erase_all(shell, bytes_of_text(whole), arguments_have(arguments, "n"));
-	erase_end(shell);
+		status = erase_all(shell, bytes_of_text(whole), arguments_have(arguments, "n"),
+				   owner.session);
+	erase_owner_end(shell, &owner);
 	free(whole);
 	return status;
 }

@@ -32,7 +32,8 @@ static const char *const descriptions[][2] = {
 		   "  -a NAME     the server's digestAlg (SHA1)\n"},
 	{"erase",
 	 "Removes the old values of a path, and of all below it, from the history of every\n"
-	 "server. It keeps the present values. Only the super user may do that.\n"
+	 "server. It keeps the present values. Only the super user may do that, or root\n"
+	 "or the server's user on a server's machine.\n"
 	 "It also erases the other names that renames gave those values, and swap files.\n"
 	 "  -n          only print the paths\n"},
 	{"get", "Prints the value of a znode.\n"

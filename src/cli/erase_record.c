@@ -87,7 +87,9 @@ bool erase_is_name_public(struct shell *shell, struct bytes path)
 
 static int refuse_user(struct shell *shell)
 {
-	return shell_fail(shell, "Only the super user may erase history");
+	return shell_fail(
+		shell, "Only the super user may erase history, or root or the server's user on the "
+		       "machine of a server that is named in -server");
 }
 
 /* Apache's servers enforce only the ACLs, so these let nobody but the super user write. */
@@ -114,15 +116,6 @@ static int create(struct shell *shell, const char *path, struct bytes data, bool
 	return status;
 }
 
-static void announce(struct shell *shell, int32_t part, struct past_answer *answer)
-{
-	const struct zk_past_question question = {
-		.kind = ZK_PAST_RESOLVE, .when = {ZK_WHEN_AGE, 0}, .parts = part};
-
-	past_begin(shell, &question, answer);
-	(void)past_wait(shell, answer); /* other members may have a history */
-}
-
 static bool has_super_id(struct jute_reader *ids)
 {
 	struct zk_client_info id;
@@ -135,7 +128,7 @@ static bool has_super_id(struct jute_reader *ids)
 	return false;
 }
 
-static int require_super_user(struct shell *shell)
+static int require_right(struct shell *shell, struct erase_owner *owner)
 {
 	struct zk_request request;
 	struct answer answer;
@@ -144,35 +137,27 @@ static int require_super_user(struct shell *shell)
 	zk_request_who_am_i(&request);
 	if (session_ask(shell->session, &request, &answer) != ZK_OK)
 		status = shell_fail_code(shell, &answer, NULL);
-	else if (!has_super_id(&answer.body))
+	else if (!has_super_id(&answer.body) && !erase_owner_begin(shell, owner))
 		status = refuse_user(shell);
 	answer_release(&answer);
 	return status;
 }
 
-int erase_begin(struct shell *shell, bool is_dry_run)
+int erase_begin(struct shell *shell, bool is_dry_run, struct erase_owner *owner)
 {
+	const struct zk_past_question question = {.kind = ZK_PAST_RESOLVE,
+						  .when = {ZK_WHEN_AGE, 0}};
 	struct past_answer answer;
 	int status;
 
-	announce(shell, ZK_ERASE_BEGIN, &answer);
+	(void)past_ask(shell, &question, &answer); /* other members may have a history */
 	/* A server without this extension would let anybody create the znode, and erase nothing. */
-	if (answer.wire.code != ZK_OK)
-		status = past_fail(shell, &answer, NULL);
-	else if (is_dry_run)
-		status = require_super_user(shell);
-	else
-		status = create(shell, ZK_PAST_ERASED_PATH, BYTES_NULL, true, ZK_PERSISTENT);
+	status = answer.wire.code == ZK_OK ? require_right(shell, owner)
+					   : past_fail(shell, &answer, NULL);
 	answer_release(&answer.wire);
-	return status;
-}
-
-void erase_end(struct shell *shell)
-{
-	struct past_answer answer;
-
-	announce(shell, ZK_ERASE_END, &answer);
-	answer_release(&answer.wire);
+	if (status != SHELL_OK || is_dry_run)
+		return status;
+	return create(shell, ZK_PAST_ERASED_PATH, BYTES_NULL, true, ZK_PERSISTENT);
 }
 
 int erase_record(struct shell *shell, struct bytes path, bool is_public)

@@ -24,6 +24,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/config_values.c %D%/config_values.h \
 	%D%/editor.h \
 	%D%/diff.c %D%/diff.h \
+	%D%/erase_owner.c %D%/erase_owner.h \
 	%D%/erase_record.c %D%/erase_record.h \
 	%D%/erase_renames.c %D%/erase_renames.h \
 	%D%/history_file.c %D%/history_file.h \

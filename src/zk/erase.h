@@ -14,11 +14,40 @@ static inline bool zk_erase_is_record(struct bytes path, size_t child_count)
 }
 
 /*
- * An embedded server has no super user, so its owner or root asks for those rights before an erase.
- * A ZK_PAST_RESOLVE question with ZK_ERASE_BEGIN grants them to that one connection, and one with
- * ZK_ERASE_END takes them back. The client sends each while it has no other question open. A mount
- * never sends them, because it also acts for other users.
+ * Whoever can read a server's data may erase on that server without being the super user. The
+ * client proves that with a key, which the server writes to a file of mode 600 beside its
+ * databases. Both steps are a getData with more bytes after the record, as in past.h:
+ *
+ *	request  ustring ZK_ERASE_OWNER_PATH, bool false, buffer proof
+ *	reply    ustring directory
+ *
+ * A null proof asks the server to write ZK_ERASE_KEY_NAME in that directory. A right proof lets
+ * this one connection create the records of erases, and read the past to follow renames. A wrong
+ * proof gets NOAUTH, and so does any request from another machine. A key is valid for seconds.
+ *
+ * The key never leaves the machine. The proof is an HMAC of both ends of the TCP connection, so it
+ * is useless to a proxy or a hostile server, whose connection to this server has other ends.
  */
-enum { ZK_ERASE_BEGIN = 1 << 29, ZK_ERASE_END = 1 << 30 };
+#define ZK_ERASE_OWNER_PATH "/zookeeper//owner"
+#define ZK_ERASE_KEY_NAME   "erase-key"
+#define ZK_ERASE_KEY_LABEL  "zkfs erase key\n"
+
+/* The file's content. By the label, a client refuses any other file that a server leads it to. */
+struct zk_erase_key {
+	char label[sizeof(ZK_ERASE_KEY_LABEL)];
+	uint8_t secret[32];
+};
+
+struct zk_erase_proof {
+	uint8_t bytes[32];
+};
+
+/* The ends are texts such as "/127.0.0.1:2181". False: that is no key, or OpenSSL has failed. */
+bool zk_erase_make_proof(struct bytes key, const char *client_end, const char *server_end,
+			 struct zk_erase_proof *ret_proof);
+/* It takes the same time wherever the two differ. */
+bool zk_erase_proof_equals(const struct zk_erase_proof *right, struct bytes given);
+
+void zk_request_erase_owner(struct zk_request *request, struct bytes proof);
 
 #endif

@@ -21,7 +21,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/code.c %D%/code.h \
 	%D%/counter.c %D%/counter.h \
 	%D%/ensemble.c %D%/ensemble.h \
-	%D%/erase.h \
+	%D%/erase.c %D%/erase.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/ensemble_warnings.c %D%/ensemble_warnings.h \
 	%D%/first_version.c %D%/first_version.h \

@@ -42,9 +42,9 @@
  * same znode, and the newest one of its path. A log leaves out the changes of znodes that the
  * client may not read.
  *
- * Erasing needs no opcode. The super user creates a child of ZK_PAST_ERASED_PATH whose data is a
- * path. Servers then forget what that path, and everything below it, was before the child's czxid.
- * A log still lists those changes, without their sizes.
+ * Erasing needs no opcode. The super user, or a server's owner (erase.h), creates a child of
+ * ZK_PAST_ERASED_PATH whose data is a path. Servers then forget what that path, and everything
+ * below it, was before the child's czxid. A log still lists those changes, without their sizes.
  */
 #define ZK_PAST_PATH        "/zookeeper//past"
 #define ZK_PAST_AT_PATH     "/zookeeper/at"

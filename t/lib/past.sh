@@ -22,6 +22,18 @@ as () {
 	cli -authfile "$as_user.auth" "$@"
 }
 
+# from_afar COMMAND...: cli or as through a proxy, so that the server does not see its owner.
+from_afar () {
+	(
+		server_port=${server_addr##*:} &&
+		start_proxy afar && server_addr=$(cat afar/addr) || exit
+		"$@"
+		afar_status=$?
+		stop_proxy afar
+		exit $afar_status
+	)
+}
+
 # now: the last zxid of $server_addr, once it has caught up.
 now () {
 	cli sync / >/dev/null &&
