@@ -1,8 +1,11 @@
 #!/bin/sh
 test_description="the image's entry point makes servers of ZOO_* variables and of a StatefulSet's names"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/tls.sh"
 
 entrypoint=$srcdir/scripts/container/entrypoint
+PATH=$builddir:$srcdir/scripts:$PATH
+export ALLOW_ANONYMOUS_LOGIN=yes
 
 # enter [VARIABLE=VALUE...] COMMAND...: the entry point, with its folders in the current one.
 enter () {
@@ -47,15 +50,118 @@ test_expect_success "an existing zoo.cfg stays, and another server's volume is r
 	test_fails_with 'myid says 7' enter ZOO_MY_ID=2 true
 EOT
 
-test_expect_success "other images' variables for security and members get a warning" - <<\EOT
-	for name in ZOO_ENABLE_AUTH ZOO_TLS_CLIENT_ENABLE ZOO_SERVER_PASSWORDS ZOOKEEPER_SERVERS \
-		ZOOKEEPER_SECURE_CLIENT_PORT KAFKA_OPTS
+test_expect_success "other images' variables for security are refused, with a replacement" - <<\EOT
+	for pair in ZOO_ENABLE_AUTH:SASLAuth ZOO_SERVER_USERS:SASLAuth ZOO_CLIENT_USER:SASLAuth \
+		ZOO_SERVER_PASSWORDS_FILE:SASLAuth ZOOKEEPER_SASL_SERVICE_NAME:SASLAuth \
+		ZOO_TLS_CLIENT_ENABLE:secureClientPort \
+		ZOOKEEPER_SECURE_CLIENT_PORT:secureClientPort \
+		ZOO_TLS_QUORUM_ENABLE:sslQuorum ZOO_ENABLE_QUORUM_AUTH:quorum.auth \
+		ZOO_QUORUM_LEARNER_USER:quorum.auth ZOO_FIPS_MODE:OpenSSL KAFKA_OPTS:JVMFLAGS
 	do
-		enter $name=hunter2 true 2>err && test_grep "$name has no effect" err &&
-		! grep "warning.*hunter2" err || return 1
-	done &&
-	enter ZOO_ENABLE_AUTH=no ZOOKEEPER_SERVICE_PORT_TLS=2281 ZOOKEEPER_TLS_PORT=tcp://a:1 true 2>err &&
-	! grep warning err
+		test_status 2 enter "${pair%:*}=hunter2.auth" true 2>err &&
+		test_grep "${pair%:*} has no effect.*${pair#*:}" err &&
+		! grep "entrypoint:.*hunter2" err || return 1
+	done
+EOT
+
+test_expect_success 'those that are off pass, and those for members get a warning' - <<\EOT
+	enter ZOO_ENABLE_AUTH=no ZOO_TLS_CLIENT_ENABLE=False ZOO_ENABLE_QUORUM_AUTH=0 \
+		ZOO_SERVER_USERS= \
+		ZOO_TLS_CLIENT_AUTH=none ZOO_USER=zookeeper ZOOKEEPER_SERVICE_PORT_TLS=2281 \
+		ZOOKEEPER_TLS_PORT=tcp://a:1 ZOOKEEPER_TLS_PORT_2281_TCP_PORT=2281 true 2>err &&
+	! grep entrypoint: err &&
+	enter ZOOKEEPER_SERVERS=a KAFKA_OPTS=-Xmx1g true 2>err &&
+	test_equal 2 "$(grep -c 'entrypoint: warning: .* has no effect' err)"
+EOT
+
+test_expect_success 'a security key in ZOO_CFG_EXTRA must be in an existing zoo.cfg' - <<\EOT
+	test_status 2 enter ZOO_CFG_EXTRA=sslQuorum=true true 2>err &&
+	test_grep 'sslQuorum in ZOO_CFG_EXTRA has no effect' err &&
+	echo 'sslQuorum = true' >>conf/zoo.cfg &&
+	enter 'ZOO_CFG_EXTRA=sslQuorum=true tickTime=1' true
+EOT
+
+# closed [VARIABLE=VALUE...] COMMAND...: enter without ALLOW_ANONYMOUS_LOGIN, on a free port.
+closed () {
+	enter ALLOW_ANONYMOUS_LOGIN= ZOO_ADMINSERVER_ENABLED=false \
+		"ZOO_SERVERS=server.1=localhost:2888:3888;$ret_port" "$@"
+}
+
+is_refused () {
+	test_status 2 closed "$@" 2>err && test_grep 'set ALLOW_ANONYMOUS_LOGIN=yes' err &&
+	test_equal '' "$(find conf data -type f)"
+}
+
+is_accepted () {
+	closed "$@" 2>err && ! grep entrypoint: err && start_over
+}
+
+sasl=authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider
+enforce='enforce.auth.enabled=true enforce.auth.schemes'
+
+test_expect_success 'an open server does not start without data, however often it tries' - <<\EOT
+	start_over && free_port &&
+	is_refused true && is_refused true && is_refused ALLOW_ANONYMOUS_LOGIN=no true &&
+	mkdir -p data/lost+found data/version-2 data/zkfs-1 && is_refused true &&
+	for value in yes True 1
+	do
+		is_accepted ALLOW_ANONYMOUS_LOGIN=$value true || return 1
+	done
+EOT
+
+test_expect_success 'a required SASL login counts, wherever the server reads it' - <<\EOT
+	is_accepted "ZOO_CFG_EXTRA=$sasl sessionRequireClientSASLAuth=true" true &&
+	is_accepted "ZOO_CFG_EXTRA=$sasl $enforce=sasl" true &&
+	quorum_port=$ret_port && free_port && election_port=$ret_port && free_port &&
+	is_accepted "ZOO_CFG_EXTRA=$sasl $enforce=sasl clientPort=$ret_port" ZOO_MY_ID=1 \
+		"ZOO_SERVERS=server.1=localhost:$quorum_port:$election_port
+			server.2=late.invalid:2888:3888 server.3=later.invalid:2888:3888" true &&
+	flag=-Dzookeeper.sessionRequireClientSASLAuth=true &&
+	is_accepted "ZOO_CFG_EXTRA=$sasl" JVMFLAGS=$flag true &&
+	mkdir conf && echo "JVMFLAGS=$flag" >conf/java.env &&
+	is_accepted "ZOO_CFG_EXTRA=$sasl" true &&
+	is_refused "ZOO_CFG_EXTRA=$sasl" JVMFLAGS=$flag zkfsd --version
+EOT
+
+test_expect_success 'an optional login, a scheme that admits anybody and a mistake do not' - <<\EOT
+	for lines in "$sasl" "$enforce=digest" "$enforce=ip" "$sasl $enforce=sasl,ip" \
+		"$sasl enforce.auth.schemes=sasl" sessionRequireClientSASLAuth=true
+	do
+		is_refused "ZOO_CFG_EXTRA=$lines" true || return 1
+	done
+EOT
+
+test_expect_success OPENSSL 'TLS counts if every client needs a certificate' - <<\EOT
+	make_authority && make_certificate server &&
+	alone=ZOO_SERVERS=server.1=localhost:2888:3888 &&
+	tls="ZOO_CFG_EXTRA=secureClientPort=$ret_port $(tls_lines)" && free_port &&
+	is_accepted $alone "$tls" true &&
+	is_refused $alone "$tls ssl.clientAuth=want" true &&
+	is_refused "$tls" true &&
+	is_accepted "$tls $enforce=x509" true
+EOT
+
+test_expect_success "on zkfsd's or Apache's data, an open server only gets a warning" - <<\EOT
+	start_zkfsd old && closed ALLOW_ANONYMOUS_LOGIN=yes true &&
+	stop_server old && mv old/data/zkfs-1 data && free_port && rm -r conf &&
+	closed ZOO_CFG_EXTRA="dataLogDir=$PWD/data" true 2>err &&
+	test_grep 'warning: .* empty volume; .*ALLOW_ANONYMOUS_LOGIN=yes' err &&
+	test_status 2 closed ALLOW_ANONYMOUS_LOGIN=no true &&
+	test -e conf/zoo.cfg && test -e data/myid &&
+	printf '%s\n' "$sasl" sessionRequireClientSASLAuth=true >>conf/zoo.cfg &&
+	is_accepted true &&
+	mkdir -p data/version-2 && : >data/version-2/snapshot.0 &&
+	closed true 2>err && test_grep 'warning: .* empty volume' err
+EOT
+
+test_expect_success 'the manifests admit no stranger' - <<\EOT
+	manifests=$srcdir/scripts/container &&
+	! grep -Eo '"[^"]*:(2181|8080|[23]888)"' "$manifests/compose.yaml" |
+		grep -v '^"127.0.0.1:' &&
+	sed -n '/^  ingress:/,/^---/p' "$manifests/kubernetes.yaml" >rules &&
+	test_equal "$(grep -c '^    - ' rules)" "$(grep -c '^      from:' rules)" &&
+	test_grep 'zkfs-client: "true"' rules &&
+	test_grep 'labels: {zkfs-client: "true"}' "$manifests/sidecar.yaml"
 EOT
 
 test_expect_success 'an ID is never guessed, and bad values are named' - <<\EOT
@@ -107,7 +213,8 @@ make_network () {
 # The image is a folder that each container has at /mnt, with its own volumes on top.
 make_image () {
 	mkdir -p image/bin image/volumes &&
-	cp "$builddir/zkfsd" "$entrypoint" "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" image/bin &&
+	cp "$builddir/zkfsd" "$builddir/zkcli" "$entrypoint" image/bin &&
+	cp "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" image/bin &&
 	chmod -R a+rX image &&
 	{
 		echo 127.0.0.1 localhost &&
@@ -127,7 +234,8 @@ make_image () {
 		shift
 		cd /mnt
 		exec setpriv --reuid 1000 --regid 1000 --clear-groups env -i PATH=/mnt/bin:/usr/bin:/bin \
-			ZOO_CONF_DIR=/mnt/volumes/conf ZOO_DATA_DIR=/mnt/volumes/data \
+			ALLOW_ANONYMOUS_LOGIN=yes ZOO_CONF_DIR=/mnt/volumes/conf \
+			ZOO_DATA_DIR=/mnt/volumes/data \
 			ZOO_DATA_LOG_DIR=/mnt/volumes/datalog "$@" entrypoint ${POD_ARGS-}
 	END
 }
@@ -166,12 +274,26 @@ all_have () {
 	done
 }
 
-test_expect_success CONTAINERS 'a container without variables is a single server' - <<\EOT
+test_expect_success CONTAINERS 'a container without ZOO_SERVERS is a single server' - <<\EOT
 	make_network &&
 	make_image &&
 	run 1 single &&
 	wait_for 60 'probe 1 /ready | grep -x 200' &&
 	in_hub "$builddir/zkcli" -q -server 10.213.8.1 create /alone &&
+	stop single
+EOT
+
+test_expect_success CONTAINERS 'on its data it only warns, and its user and root erase' - <<\EOT
+	run 1 single ALLOW_ANONYMOUS_LOGIN= &&
+	wait_for 60 'probe 1 /ready | grep -x 200' &&
+	test_grep 'will not start on an empty volume' single/log &&
+	test_fails_with 'Only the super user' \
+		in_hub "$builddir/zkcli" -q -server 10.213.8.1 erase /alone &&
+	for user in 1000 0
+	do
+		nsenter -t "$(pgrep -P "$(cat single/pid)")" -m -u -n -p -S $user -G $user \
+			/mnt/bin/zkcli -q erase /alone || return 1
+	done &&
 	stop single
 EOT
 

@@ -16,6 +16,8 @@ x-server: &server
   # mem_limit: 1g
 
 x-environment: &environment
+  # Clients need no login, so the ports below are published on the loopback address only.
+  ALLOW_ANONYMOUS_LOGIN: "yes"
   ZOO_SERVERS: >-
     server.1=zk1:2888:3888;2181
     server.2=zk2:2888:3888;2181

@@ -3,8 +3,11 @@
 #     kubectl create secret generic zkfs-super --from-literal=digest="$(zkcli digest super)"
 #     kubectl apply -f scripts/container/kubernetes.yaml
 #
-# Clients connect to zkfs:2181. Do not change the number of servers with kubectl scale: the members
-# of an ensemble are changed as zkfsd-operations(7) describes.
+# Clients connect to zkfs:2181. They need no login, so only the NetworkPolicy below keeps others
+# out, and the cluster's network plugin must enforce it.
+#
+# Do not change the number of servers with kubectl scale: the members of an ensemble are changed as
+# zkfsd-operations(7) describes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -28,7 +31,8 @@ spec:
     - {name: quorum, port: 2888}
     - {name: election, port: 3888}
 ---
-# Whoever reaches the quorum and election ports is trusted as a server.
+# A client or a Prometheus needs the label zkfs-client=true on its pod, and also on its namespace if
+# that is another. Whoever reaches the quorum and election ports is trusted as a server.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -38,7 +42,14 @@ spec:
     matchLabels: {app.kubernetes.io/name: zkfs}
   ingress:
     - ports: [{port: 2181}, {port: 8080}]
-    - ports: [{port: 2888}, {port: 3888}]
+      from:
+        - podSelector:
+            matchLabels: {zkfs-client: "true"}
+        - podSelector:
+            matchLabels: {zkfs-client: "true"}
+          namespaceSelector:
+            matchLabels: {zkfs-client: "true"}
+    - ports: [{port: 2181}, {port: 8080}, {port: 2888}, {port: 3888}]
       from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: zkfs}
@@ -88,6 +99,7 @@ spec:
         - name: zkfsd
           image: registry.example.org/zkfs:1.3.0
           env:
+            - {name: ALLOW_ANONYMOUS_LOGIN, value: "yes"}
             - {name: ZOO_REPLICAS, value: "3"}
             - {name: ZOO_DATA_LOG_DIR, value: /data}
             - {name: ZOO_INIT_LIMIT, value: "10"}

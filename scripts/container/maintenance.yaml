@@ -20,6 +20,7 @@ spec:
       image: registry.example.org/zkfs:1.3.0
       args: [sleep, infinity]
       env:
+        - {name: ALLOW_ANONYMOUS_LOGIN, value: "yes"}
         - {name: ZOO_REPLICAS, value: "3"}
         - {name: ZOO_DATA_LOG_DIR, value: /data}
       securityContext:

@@ -4,6 +4,9 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: app
+  # The NetworkPolicy of kubernetes.yaml needs this label, and in another namespace than the
+  # servers' also: kubectl label namespace NAMESPACE zkfs-client=true
+  labels: {zkfs-client: "true"}
 spec:
   automountServiceAccountToken: false
   # zkfs must see the processes that take locks and use inotify.
