@@ -34,6 +34,12 @@ test_expect_success 'also after that one is deleted' '
 	is_guarded /a
 '
 
+test_expect_success "another client cannot undo that with a successor of its own" '
+	cli create /a public && is_guarded /a &&
+	lines "delete /a" "create /a x ip:127.0.0.1:cdrwa" "delete /a" "create /a public" | cli &&
+	is_guarded /a
+'
+
 test_expect_success 'also with public znodes in between, and an ACL that is set later' '
 	publish /b &&
 	lines "delete /b" "create /b SECRET/b" "delete /b" "create /b" "setAcl /b auth::cdrwa" \

@@ -15,7 +15,9 @@ int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int
 int32_t past_granted_last(const struct past_job *job, const struct undo_log_last_acls *last,
 			  int32_t wanted)
 {
-	return past_granted(job, &last->newest, past_granted(job, &last->own, wanted));
+	wanted = past_granted(job, &last->own, wanted);
+	wanted = past_granted(job, &last->repaired, wanted);
+	return past_granted(job, &last->newest, wanted);
 }
 
 int past_may_read(struct past_inquiry *inquiry, struct bytes path, zxid_t czxid,

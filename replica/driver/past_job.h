@@ -93,7 +93,7 @@ enum zk_code past_answer_owner(struct past_owner *owner, struct jute_reader *rea
 
 /* Those of the wanted permissions that this one ACL gives the client. */
 int32_t past_granted(const struct past_job *job, const struct zk_acls *acls, int32_t wanted);
-/* Those that both of these give it. */
+/* Those that all of these give it. */
 int32_t past_granted_last(const struct past_job *job, const struct undo_log_last_acls *last,
 			  int32_t wanted);
 

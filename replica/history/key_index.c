@@ -116,6 +116,8 @@ int undo_log_index_add(struct undo_log_index *index, struct bytes block, uint32_
 		if (undo_log_entry_read_record(&entry, &record) < 0)
 			return -EBADMSG;
 		add(index, undo_log_key_of_delete(entry.path, record.stat.czxid), extent);
+		if (!zk_acls_are_public(&record.acls))
+			add(index, key + UNDO_LOG_KEY_PRIVATE_DELETE, extent);
 	}
 	return 0;
 }

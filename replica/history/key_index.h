@@ -26,8 +26,13 @@ uint32_t undo_log_key_of_znode(struct bytes path);
 uint32_t undo_log_key_of_children(struct bytes path);
 uint32_t undo_log_key_of_delete(struct bytes path, zxid_t czxid);
 
-/* The key of a znode plus one of these is the key of its records that have that part. */
-enum { UNDO_LOG_KEY_LONG_VALUE = 1, UNDO_LOG_KEY_LONG_ACLS = 2 };
+/* The key of a znode plus one of these is the key of its records that have that property. */
+enum {
+	UNDO_LOG_KEY_LONG_VALUE = 1,
+	UNDO_LOG_KEY_LONG_ACLS = 2,
+	/* A delete with an ACL that is not public. Files that 1.x has sealed lack this key. */
+	UNDO_LOG_KEY_PRIVATE_DELETE = 3,
+};
 
 /* An item is key << 16 | extent. A zeroed index is empty. */
 struct undo_log_index {

@@ -25,6 +25,7 @@ struct undo_log_reader *undo_log_reader_new(struct undo_log *undo_log)
 	buf_init(&reader->znode_bytes, SIZE_MAX);
 	buf_init(&reader->last_acls_bytes, SIZE_MAX);
 	buf_init(&reader->newest_acls_bytes, SIZE_MAX);
+	buf_init(&reader->repaired_acls_bytes, SIZE_MAX);
 	buf_init(&reader->znode_acls_bytes, SIZE_MAX);
 	buf_init(&reader->change_acls_bytes, SIZE_MAX);
 	buf_init(&reader->result_bytes, SIZE_MAX);
@@ -46,6 +47,7 @@ void undo_log_reader_free(struct undo_log_reader *reader)
 	buf_release(&reader->znode_bytes);
 	buf_release(&reader->last_acls_bytes);
 	buf_release(&reader->newest_acls_bytes);
+	buf_release(&reader->repaired_acls_bytes);
 	buf_release(&reader->znode_acls_bytes);
 	buf_release(&reader->change_acls_bytes);
 	buf_release(&reader->result_bytes);
@@ -424,24 +426,58 @@ static int find_deleted(struct undo_log_reader *reader, zxid_t czxid,
 	return result < 0 ? result : -ERANGE;
 }
 
+/* *ret_znode stays as it is if there is no such successor. */
+static int find_private_successor(struct undo_log_reader *reader,
+				  const struct undo_log_record *deleted,
+				  struct undo_log_record *ret_znode, struct error *ret_error)
+{
+	const struct bytes path = reader->present.path;
+	struct undo_log_cursor *cursor = &reader->newest_cursor;
+	uint32_t key = undo_log_key_of_znode(path) + UNDO_LOG_KEY_PRIVATE_DELETE;
+	const struct undo_log_entry *entry;
+	int result = undo_log_cursor_seek(cursor, deleted->place.zxid, true, &key);
+
+	while (result >= 0 && (result = undo_log_cursor_next(cursor, &entry, ret_error)) > 0) {
+		struct undo_log_record record;
+
+		if (!is_delete(entry, path))
+			continue;
+		result = undo_log_cursor_read(cursor, entry, &record, ret_error);
+		if (result == 0 && record.stat.czxid > deleted->stat.czxid &&
+		    !zk_acls_are_public(&record.acls)) {
+			record.data = BYTES_NULL;
+			keep_bytes(&record, &reader->repaired_acls_bytes);
+			*ret_znode = record;
+			return 0;
+		}
+	}
+	return result;
+}
+
 int undo_log_read_last_acls(struct undo_log_reader *reader, struct bytes path, zxid_t czxid,
 			    struct undo_log_last_acls *ret_acls, struct error *ret_error)
 {
 	int error = undo_log_reader_ask(reader, path, UNDO_LOG_WANT_STAT, ret_error);
-	struct undo_log_record newest = reader->present.znode, own;
+	struct undo_log_record newest = reader->present.znode, own, repaired;
 
 	if (!error && !reader->present.exists)
 		error = find_deleted(reader, ANY_CZXID, &newest, ret_error);
-	own = newest;
-	if (!error && own.stat.czxid != czxid)
+	newest.data = BYTES_NULL;
+	if (!error)
+		keep_bytes(&newest, &reader->newest_acls_bytes);
+	own = repaired = newest;
+	if (!error && own.stat.czxid != czxid) {
 		error = find_deleted(reader, czxid, &own, ret_error);
+		if (!error)
+			error = find_private_successor(reader, &own, &repaired, ret_error);
+	}
 	error = undo_log_reader_finish(reader, error, ret_error);
 	if (error)
 		return error;
-	own.data = newest.data = BYTES_NULL;
+	own.data = BYTES_NULL;
 	keep_bytes(&own, &reader->last_acls_bytes);
-	keep_bytes(&newest, &reader->newest_acls_bytes);
-	*ret_acls = (struct undo_log_last_acls){.own = own.acls, .newest = newest.acls};
+	*ret_acls = (struct undo_log_last_acls){
+		.own = own.acls, .newest = newest.acls, .repaired = repaired.acls};
 	return own.txn_type == UNDO_LOG_TXN_BRIDGE || newest.txn_type == UNDO_LOG_TXN_BRIDGE
 		       ? UNDO_LOG_DELETED_IN_GAP
 		       : 0;

@@ -29,7 +29,7 @@ struct undo_log_reader {
 	struct undo_log *undo_log;
 	struct undo_log_present present;
 	struct undo_log_cursor cursor;
-	/* It finds the newest delete of a path, so that each cursor can keep its extent. */
+	/* It finds the deletes of successors, so that each cursor can keep its extent. */
 	struct undo_log_cursor newest_cursor;
 	struct undo_log_walk walk;
 	struct undo_log_listings listings;
@@ -38,6 +38,7 @@ struct undo_log_reader {
 	struct buf znode_bytes;
 	struct buf last_acls_bytes;
 	struct buf newest_acls_bytes;
+	struct buf repaired_acls_bytes;
 	struct buf znode_acls_bytes;
 	struct buf change_acls_bytes;
 	struct buf result_bytes;

@@ -148,6 +148,11 @@ int undo_log_read_children(struct undo_log_reader *reader, zxid_t zxid, struct b
 struct undo_log_last_acls {
 	struct zk_acls own;
 	struct zk_acls newest; /* of the path's newest znode, which may be the same one */
+	/*
+	 * Of the first successor that was deleted while it was not public, or else the newest again.
+	 * Whoever may replace the newest znode must not be able to undo an owner's repair.
+	 */
+	struct zk_acls repaired;
 };
 
 /*

@@ -76,6 +76,17 @@ bool zk_acls_are_open(const struct zk_acls *acls)
 	       memcmp(acls->encoded.data, open.data, (size_t)open.size) == 0;
 }
 
+bool zk_acls_are_public(const struct zk_acls *acls)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if ((acl.perms & ZK_PERM_READ) && bytes_equal_text(acl.scheme, "world") &&
+		    bytes_equal_text(acl.id, "anyone"))
+			return true;
+	return false;
+}
+
 struct zk_acls zk_acls_read_only(void)
 {
 	static const char encoded[] = WORLD_ANYONE("\001");

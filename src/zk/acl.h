@@ -45,6 +45,8 @@ struct zk_acls zk_acls_open(void);
 struct zk_acls zk_acls_read_only(void);
 /* Return whether this is zk_acls_open(). Most ACLs are, and the test does not decode them. */
 bool zk_acls_are_open(const struct zk_acls *acls);
+/* Return whether world:anyone may read. */
+bool zk_acls_are_public(const struct zk_acls *acls);
 
 /*
  * zkCli's text form: "scheme:id:perms[,scheme:id:perms...]"; the id may hold

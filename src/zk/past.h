@@ -38,9 +38,9 @@
  *
  * A later version may append fields to a question, an answer and a change.
  *
- * Permissions. A znode of the past is read under three ACLs: that of the time, the last one of the
- * same znode, and the newest one of its path. A log leaves out the changes of znodes that the
- * client may not read.
+ * Permissions. A znode of the past is read under four ACLs: that of the time, and the last ones of
+ * the same znode, of its first private successor, and of the newest znode of its path. A log leaves
+ * out the changes of znodes that the client may not read.
  *
  * Erasing needs no opcode. The super user, or a server's owner (erase.h), creates a child of
  * ZK_PAST_ERASED_PATH whose data is a path. Servers then forget what that path, and everything
