@@ -63,7 +63,7 @@ test_expect_success 'zkfs-backup reads every form' - <<\EOT
 EOT
 
 test_expect_success 'zkfs-init gives a new member the settings of edited files' - <<\EOT
-	zkfs-init --target /srv plain a && cp -r plain edited &&
+	zkfs-init --open --target /srv plain a && cp -r plain edited &&
 	sed -i 's/=/ : \\\r\n  /; s/$/\r/' edited/a/zoo.cfg &&
 	zkfs-init --add b plain && zkfs-init --add b edited &&
 	test_cmp plain/b/zoo.cfg edited/b/zoo.cfg &&

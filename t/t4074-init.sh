@@ -38,17 +38,18 @@ test_expect_success 'wrong arguments are refused, and nothing is written' '
 		1.2.3 1.2.3.256 "a --secure" "a;b"
 	do
 		set -f && set -- $hosts && set +f &&
-		refused 2 "^zkfs-init: " zkfs-init new "$@" || return 1
+		refused 2 "^zkfs-init: " zkfs-init --open new "$@" || return 1
 	done &&
+	refused 2 "only one of" zkfs-init --open --secure new a &&
 	refused 2 "unknown option" zkfs-init --sure new a &&
 	refused 2 "needs an absolute path" zkfs-init --target srv new a &&
-	refused 2 "choose another path with --target" zkfs-init "new dir" a &&
+	refused 2 "choose another path with --target" zkfs-init --open "new dir" a &&
 	test_status 2 zkfs-init new &&
 	test ! -e new
 '
 
 test_expect_success 'each host gets a configuration that zkfsd accepts without a warning' '
-	zkfs-init named zk1 192.0.2.7:10 "[2001:db8::1]" >out &&
+	zkfs-init --open named zk1 192.0.2.7:10 "[2001:db8::1]" >out &&
 	test_grep "scp -rp $PWD/named/zk1 root@zk1:$" out &&
 	test_grep "ssh root@zk1 zkfs-install zk1$" out &&
 	id=0 &&
@@ -63,7 +64,7 @@ test_expect_success 'each host gets a configuration that zkfsd accepts without a
 
 test_expect_success 'it overwrites nothing' '
 	cp -a named before &&
-	refused 1 "named/zk1 already exists" zkfs-init named zk4 zk5 zk1 &&
+	refused 1 "named/zk1 already exists" zkfs-init --open named zk4 zk5 zk1 &&
 	diff -r before named
 '
 
@@ -95,7 +96,7 @@ test_expect_success '--add and --remove update all lists, keep other edits, and 
 '
 
 test_expect_success 'a new member allows TTLs only if the others do, and then its ID is not 255' '
-	zkfs-init ttl a && zkfs-init --add b ttl &&
+	zkfs-init --open ttl a && zkfs-init --add b ttl &&
 	test_grep "^extendedTypesEnabled=true" ttl/b/zoo.cfg &&
 	test_grep "^znode.ttl.checkIntervalMs=1000" ttl/b/zoo.cfg &&
 	mkdir -p ttl/removed/254 &&
@@ -108,13 +109,13 @@ test_expect_success 'a new member allows TTLs only if the others do, and then it
 
 test_expect_success FUSE 'three plain nodes start by the printed commands' '
 	test_when_finished stop_nodes &&
-	zkfs-init --mount "$PWD/zk" plain $nodes >instructions &&
+	zkfs-init --open --mount "$PWD/zk" plain $nodes >instructions &&
 	follow instructions &&
 	replicates plain
 '
 
-test_expect_success OPENSSL 'with --secure, only the owner can read the files' '
-	zkfs-init --secure --target "$PWD/srv" --mount "$PWD/zk" ensemble $nodes >instructions &&
+test_expect_success OPENSSL 'by default, only the owner can read the files' '
+	zkfs-init --target "$PWD/srv" --mount "$PWD/zk" ensemble $nodes >instructions &&
 	test -z "$(find ensemble -mindepth 1 -perm /077)" &&
 	test_equal 600 "$(stat -c %a ensemble/ca.key)" &&
 	test_equal ensemble/super.auth \
