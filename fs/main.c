@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "fs/child.h"
+#include "fs/configured.h"
 #include "fs/core/invalidator.h"
 #include "fs/core/options.h"
 #include "fs/events/notifier.h"
@@ -124,6 +125,8 @@ static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_
 	if (inherited_check_daemon(ret_error) < 0)
 		return FS_EXIT_MOUNT;
 	status = check_places(options, ret_error);
+	if (!status)
+		status = configured_apply(options, ret_error);
 	return status ? status : check_needs(options, ret_error);
 }
 

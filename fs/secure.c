@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "src/base/log.h"
+#include "src/client/config_values.h"
 
 enum { EXPIRY_CHECK_MS = 3600 * 1000 };
 
@@ -23,18 +24,21 @@ static void on_warning(const char *sentence, void *data)
 static int open_tls(struct secure *secure, const struct fs_options *options,
 		    struct error *ret_error)
 {
+	const struct config_values values = {{&options->config.properties}};
 	struct tls_options tls = {
 		.key_store.name = options->cert,
 		.key_file = options->key,
 		.trust_store.name = options->ca,
 		.checks_server_host = true,
-		.renews = true,
-		.on_renewed = on_renewed,
-		.on_warning = on_warning,
 	};
 
 	if (!options->tls)
 		return FS_EXIT_OK;
+	(void)config_values_tls(&values, &tls); /* Without a file, the options stay. */
+	tls.asks_responders = false;            /* That would block the loop, so only CRLs count. */
+	tls.renews = true;
+	tls.on_renewed = on_renewed;
+	tls.on_warning = on_warning;
 	if (tls_context_new(&tls, &secure->session, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	tls.checks_server_host = false;
@@ -50,8 +54,8 @@ static int open_sasl(struct secure *secure, const struct fs_options *options,
 {
 	struct needs needs = {.mount_point = options->dir};
 
-	if (login_of_client(options->jaas, "Client", getenv("CLIENT_JVMFLAGS"), &secure->sasl,
-			    ret_error) < 0)
+	if (login_of_client(options->jaas, options->jaas_section, getenv("CLIENT_JVMFLAGS"),
+			    &secure->sasl, ret_error) < 0)
 		return FS_EXIT_CONFIG;
 	login_declare_needs(secure->sasl, &needs);
 	return needs.is_hidden ? error_set(ret_error, FS_EXIT_CONFIG, "%s", needs.why.text)

@@ -67,6 +67,21 @@ static void warn_of_final_slash(const char *source)
 	free(first);
 }
 
+static bool has_entry(const char *dir, const char *name)
+{
+	char *path = mem_printf("%s/%s", dir, name);
+	bool exists = access(path, F_OK) == 0;
+
+	free(path);
+	return exists;
+}
+
+/* zkfs-init names a node's folder after its host, so "zk1" may find it by accident. */
+static bool is_folder_of_node(const char *dir)
+{
+	return has_entry(dir, "zoo.cfg") && has_entry(dir, "start") && !has_entry(dir, "zkfs-1");
+}
+
 int operands_classify_source(struct fs_options *options, struct error *ret_error)
 {
 	const char *source = options->source;
@@ -90,6 +105,11 @@ int operands_classify_source(struct fs_options *options, struct error *ret_error
 				 "'%s' is not a known host, file or directory; to create a new "
 				 "data directory, write it as '%s/'",
 				 source, source);
+	if (options->source_kind == FS_SOURCE_EMBEDDED && is_folder_of_node(source))
+		return error_set(ret_error, FS_EXIT_USAGE,
+				 "'%s' is a node's folder, not a data directory; to connect to the "
+				 "host of that name, mount from another directory",
+				 source);
 	if (options->source_kind == FS_SOURCE_EMBEDDED)
 		warn_of_final_slash(source);
 	return options->source_kind == FS_SOURCE_ENSEMBLE ? check_servers(source, ret_error)

@@ -32,7 +32,7 @@ static const char usage[] =
 	"       mount -t zkfs SOURCE DIR [-o OPTION[,OPTION...]]\n"
 	"\n"
 	"Mount the znodes of a ZooKeeper ensemble at DIR. SOURCE is one of:\n"
-	"  host:port[,host:port...][/chroot]  connect to these servers\n"
+	"  host[:port][,...][/chroot]         connect to these servers, as zkcli would\n"
 	"  a file, e.g. /etc/zkfs/zoo.cfg     start that server, and mount it\n"
 	"  a directory, e.g. /var/lib/zkfs/   start a private server with its data there\n"
 	"                                     (created if the name ends in '/')\n"
@@ -405,7 +405,7 @@ static void print_warning(const char *sentence)
 }
 
 /* The reader is lenient, so that a line of fstab with an empty auth file keeps mounting. */
-static int read_authfile(struct fs_options *options, const char *path, struct error *ret_error)
+int fs_options_read_authfile(struct fs_options *options, const char *path, struct error *ret_error)
 {
 	struct auth_file file = {.warn = print_warning, .is_lenient = true};
 	int error = auth_file_read(&file, path, ret_error);
@@ -479,7 +479,7 @@ static const struct flag_option {
 	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
 	{"emptydir", offsetof(struct fs_options, emptydir), true},
 	{"posix", offsetof(struct fs_options, posix), true},
-	{"allow_other", offsetof(struct fs_options, allow_other), true},
+	{"allow_other", offsetof(struct fs_options, has_allow_other), true},
 	{"default_permissions", offsetof(struct fs_options, default_permissions), true},
 	{"noinotify", offsetof(struct fs_options, inotify), false},
 	{"hard", offsetof(struct fs_options, hard), true},
@@ -570,7 +570,7 @@ static int apply_option(struct fs_options *options, const char *text,
 	else if (option && !option->set(options, value))
 		status = refuse_value(name, value, option->form, place, ret_error);
 	else if (value && strcmp(name, "authfile") == 0)
-		status = read_authfile(options, value, ret_error);
+		status = fs_options_read_authfile(options, value, ret_error);
 	else if (!option && !is_ignored(text))
 		status = refuse_unknown(text, place, ret_error);
 	free(name);
@@ -618,9 +618,9 @@ static void set_defaults(struct fs_options *options)
 		.gid = getegid(),
 		.file_mode = 0644,
 		.dir_mode = 0755,
-		.allow_other = geteuid() == 0,
 		.default_permissions = geteuid() == 0,
 		.inotify = true,
+		.jaas_section = "Client",
 		.log_level = LOG_LEVEL_INFO,
 	};
 }
@@ -670,8 +670,6 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 	options->fsname = mem_strdup(operands[0]);
 	if (options->remount)
 		return operands_resolve_dir(options, operands[1], ret_error);
-	if (options->allow_root)
-		options->allow_other = false;
 	status = operands_classify_source(options, ret_error);
 	if (!status)
 		status = check_tls(options, ret_error);
@@ -743,6 +741,7 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 	}
 	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)
 		status = apply_option_list(options, lists[i], sloppy, ret_error);
+	options->allow_other = !options->allow_root && (options->has_allow_other || geteuid() == 0);
 	options->default_permissions |= options->posix; /* the kernel enforces the modes */
 	return status ? status : take_operands(options, argc - optind, argv + optind, ret_error);
 }
@@ -762,5 +761,6 @@ void fs_options_release(struct fs_options *options)
 	free(options->principal);
 	free(options->history_retain);
 	free(options->fsname);
+	config_file_release(&options->config);
 	*options = (struct fs_options){0};
 }

@@ -8,6 +8,7 @@
 
 #include "src/base/error.h"
 #include "src/base/log.h"
+#include "src/client/config_file.h"
 
 /*
  * The command line of zkfs and of mount.zkfs, which zkfs(8) describes, checked and
@@ -44,7 +45,8 @@ struct fs_options {
 	mode_t file_mode;
 	mode_t dir_mode;
 	bool allow_other;
-	bool allow_root; /* it excludes allow_other */
+	bool has_allow_other; /* The option was given. */
+	bool allow_root;      /* it excludes allow_other */
 	bool auto_unmount;
 	bool noexec;
 	bool nosymfollow;
@@ -64,6 +66,7 @@ struct fs_options {
 	/* SASL. NULL: by the user's Kerberos ticket; the servers are zookeeper/HOST. */
 	bool sasl;
 	char *jaas;
+	const char *jaas_section; /* a constant, or a value of config */
 	char *principal;
 	bool retries_in_background; /* bg: mount before a server answers */
 	bool is_public;             /* an embedded replica accepts all local users */
@@ -73,7 +76,8 @@ struct fs_options {
 	bool fails_on_expire;       /* nothing works any more once the session has expired */
 	char **auths;               /* "scheme:credentials", NULL at the end */
 	size_t auth_count;
-	char *fsname; /* what mount(8) and df show as the source */
+	struct config_file config; /* fs/configured.h; its path is NULL if none applies */
+	char *fsname;              /* what mount(8) and df show as the source */
 };
 
 /* Exit statuses, as mount(8) has them. */
@@ -92,5 +96,8 @@ enum {
 int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
 		     struct error *ret_error);
 void fs_options_release(struct fs_options *options);
+
+/* Adds the logins of a file. Returns 0, or an exit status with a sentence. */
+int fs_options_read_authfile(struct fs_options *options, const char *path, struct error *ret_error);
 
 #endif

@@ -20,8 +20,6 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_watch.c \
 	%D%/command_znode.c \
 	%D%/completion.c %D%/completion.h \
-	%D%/config_file.c %D%/config_file.h \
-	%D%/config_values.c %D%/config_values.h \
 	%D%/editor.h \
 	%D%/diff.c %D%/diff.h \
 	%D%/erase_owner.c %D%/erase_owner.h \

@@ -4,35 +4,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
-#include "src/cli/config_values.h"
 #include "src/cli/messages.h"
 #include "src/sasl/principal.h"
 #include "src/tls/revocation.h"
 
 enum { FRAME_SIZE_MIN = 1024 };
-
-static const char *find(const struct profile *profile, const char *key)
-{
-	const struct property *property = NULL;
-
-	for (size_t i = 0; i < 2 && !property; i++)
-		if (profile->sources[i])
-			property = properties_find(profile->sources[i], key);
-	return property && *property->value ? property->value : NULL;
-}
-
-static bool is_true(const struct profile *profile, const char *key, bool otherwise)
-{
-	const char *value = find(profile, key);
-
-	return value ? strcasecmp(value, "true") == 0 : otherwise;
-}
 
 /* Each -Dname=value becomes a line name=value. */
 static void read_flags(struct properties *properties, const char *flags)
@@ -68,51 +49,15 @@ static void print_warning(const char *sentence, void *data)
 	message_warn("%s", sentence);
 }
 
-/* The prefix ends in a dot. */
-static struct tls_file find_store(const struct profile *profile, const char *prefix)
-{
-	static const char *const suffixes[] = {"location", "password", "passwordPath"};
-	const char *values[3];
-
-	for (size_t i = 0; i < 3; i++) {
-		char *key = mem_printf("%s%s", prefix, suffixes[i]);
-
-		values[i] = find(profile, key);
-		free(key);
-	}
-	return (struct tls_file){
-		.name = values[0], .password = values[1], .password_file = values[2]};
-}
-
-/* As in Java, the client's own store does not inherit the password of the common one. */
-static struct tls_file find_key_store(const struct profile *profile)
-{
-	struct tls_file own = find_store(profile, "zookeeper.ssl.client.keyStore.");
-
-	return own.name ? own : find_store(profile, "zookeeper.ssl.keyStore.");
-}
-
 static int open_tls(struct profile *profile, struct error *ret_error)
 {
-	bool asks = is_true(profile, "zookeeper.ssl.ocsp", false);
-	bool jvm_checks = is_true(profile, "com.sun.net.ssl.checkRevocation", false);
-	const struct tls_options options = {
-		.key_store = find_key_store(profile),
-		.trust_store = find_store(profile, "zookeeper.ssl.trustStore."),
-		.protocols = find(profile, "zookeeper.ssl.enabledProtocols")
-				     ? find(profile, "zookeeper.ssl.enabledProtocols")
-				     : find(profile, "zookeeper.ssl.protocol"),
-		.cipher_suites = find(profile, "zookeeper.ssl.ciphersuites"),
-		.checks_server_host = is_true(profile, "zookeeper.ssl.hostnameVerification", true),
-		.checks_revocation = asks || is_true(profile, "zookeeper.ssl.crl", jvm_checks),
-		.asks_responders = asks,
-		.fetch = fetch_now,
-		.ask = ask_now,
-		.on_warning = print_warning,
-	};
+	struct tls_options options;
 
-	if (!is_true(profile, "zookeeper.client.secure", false))
+	if (!config_values_tls(&profile->values, &options))
 		return 0;
+	options.fetch = fetch_now;
+	options.ask = ask_now;
+	options.on_warning = print_warning;
 	if (options.key_store.name && eaccess(options.key_store.name, R_OK) < 0 && errno == EACCES)
 		return error_set(ret_error, -EACCES,
 				 "zkcli: %s: Permission denied. Run zkcli as a user who can read "
@@ -126,14 +71,11 @@ static int open_tls(struct profile *profile, struct error *ret_error)
 	return 0;
 }
 
-/* Of zookeeper.server.principal, or of each server's own host. -EINVAL: it is none. */
-static int find_principal(struct profile *profile, struct error *ret_error)
+/* Without a name, each server's principal has its own host. */
+static int set_principal(struct profile *profile, const char *name, struct error *ret_error)
 {
-	const char *name = find(profile, "zookeeper.server.principal");
 	struct principal principal;
 
-	if (!name)
-		name = find(profile, "zookeeper.sasl.client.username");
 	if (name && principal_parse(name, &principal) < 0)
 		return error_set(ret_error, -EINVAL,
 				 "%s is not a principal of the form SERVICE/HOST", name);
@@ -149,25 +91,23 @@ static int find_principal(struct profile *profile, struct error *ret_error)
  */
 static void open_sasl(struct profile *profile, const char *flags)
 {
-	const char *file = find(profile, "java.security.auth.login.config");
-	const char *section = find(profile, "zookeeper.sasl.clientconfig");
-	const char *kerberos_file = find(profile, "java.security.krb5.conf");
+	struct config_sasl sasl;
 	struct error why;
 
-	if (!file || !is_true(profile, "zookeeper.sasl.client", true))
+	if (!config_values_sasl(&profile->values, &sasl))
 		return;
 	/* The library takes it from there alone. Without memory it has its default. */
-	if (kerberos_file)
-		(void)setenv("KRB5_CONFIG", kerberos_file, true);
-	if (find_principal(profile, &why) < 0 ||
-	    login_of_client(file, section ? section : "Client", flags, &profile->sasl, &why) < 0) {
+	if (sasl.kerberos_file)
+		(void)setenv("KRB5_CONFIG", sasl.kerberos_file, true);
+	if (set_principal(profile, sasl.principal, &why) < 0 ||
+	    login_of_client(sasl.jaas_file, sasl.section, flags, &profile->sasl, &why) < 0) {
 		fprintf(stderr, "zkcli: %s: continuing without SASL\n", why.text);
 	}
 }
 
 static int apply(struct profile *profile, const char *flags, struct error *ret_error)
 {
-	const char *size = find(profile, "jute.maxbuffer");
+	const char *size = config_values_find(&profile->values, "jute.maxbuffer");
 	int64_t number = 0;
 
 	if (size && !number_parse(size, NUMBER_SPACE | NUMBER_SIGN | NUMBER_ANY_BASE,
@@ -190,12 +130,12 @@ static const char *find_auth_file(const struct profile *profile)
 {
 	const struct properties *flags = &profile->flags;
 
-	if (profile->sources[0] == flags && !properties_find(flags, "zkcli.authfile") &&
+	if (profile->values.sources[0] == flags && !properties_find(flags, "zkcli.authfile") &&
 	    (properties_find(flags, "zookeeper.ssl.keyStore.location") ||
 	     properties_find(flags, "zookeeper.ssl.client.keyStore.location") ||
 	     properties_find(flags, "java.security.auth.login.config")))
 		return NULL;
-	return find(profile, "zkcli.authfile");
+	return config_values_find(&profile->values, "zkcli.authfile");
 }
 
 static int refuse_server_flag(const struct profile *profile, struct error *ret_error)
@@ -230,8 +170,8 @@ struct profile *profile_new(const struct settings *settings, struct config_file 
 
 	read_flags(&profile->flags, settings->flags);
 	/* The file of -client-configuration overrides the flags, as in Apache's shell. */
-	profile->sources[0] = settings->config_path ? of_file : &profile->flags;
-	profile->sources[1] = settings->config_path ? &profile->flags : of_file;
+	profile->values.sources[0] = settings->config_path ? of_file : &profile->flags;
+	profile->values.sources[1] = settings->config_path ? &profile->flags : of_file;
 	if (refuse_server_flag(profile, ret_error) < 0 ||
 	    (file && config_values_prepare(file, ret_error) < 0) ||
 	    read_logins(profile, settings->auth_file, ret_error) < 0 ||

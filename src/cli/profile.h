@@ -1,8 +1,9 @@
 #ifndef CLI_PROFILE_H
 #define CLI_PROFILE_H
 
-#include "src/cli/config_file.h"
+#include "src/cli/settings.h"
 #include "src/client/auth_file.h"
+#include "src/client/config_values.h"
 #include "src/sasl/login.h"
 #include "src/tls/context.h"
 
@@ -19,7 +20,7 @@ struct profile {
 
 	/* for profile.c */
 	struct properties flags;
-	const struct properties *sources[2]; /* the first one wins; either may be NULL */
+	struct config_values values;
 };
 
 /* The optional configuration file must outlive the profile. The result is NULL on failure. */

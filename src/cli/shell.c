@@ -126,9 +126,14 @@ static int choose_servers(struct shell *shell, const char *given)
 
 int shell_configure(struct shell *shell)
 {
+	const struct config_request request = {
+		.path = shell->settings->config_path,
+		.has_servers = shell->settings->server != NULL,
+		.warn = message_warn,
+	};
 	struct error why;
 
-	if (config_file_load(&shell->config, &shell->skipped_config, shell->settings, &why) == 0)
+	if (config_file_load(&shell->config, &shell->skipped_config, &request, &why) == 0)
 		return choose_servers(shell, shell->settings->server);
 	(void)shell_fail(shell, "%s", why.text);
 	return SETTINGS_INVALID;

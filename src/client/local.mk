@@ -3,6 +3,8 @@ src_client_libclient_a_SOURCES = \
 	%D%/attrs_entry.c %D%/attrs_entry.h \
 	%D%/auth_file.c %D%/auth_file.h \
 	%D%/client.c %D%/client.h \
+	%D%/config_file.c %D%/config_file.h \
+	%D%/config_values.c %D%/config_values.h \
 	%D%/ensemble_query.c %D%/ensemble_query.h \
 	%D%/ensemble_survey.c %D%/ensemble_survey.h \
 	%D%/word.c %D%/word.h

@@ -1,4 +1,4 @@
-#include "src/cli/config_file.h"
+#include "src/client/config_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,6 @@
 #include "src/base/mistyped.h"
 #include "src/base/spelling.h"
 #include "src/base/text.h"
-#include "src/cli/messages.h"
 
 #define DEFAULT_SERVER "localhost:2181"
 
@@ -25,7 +24,7 @@ void config_file_release(struct config_file *file)
 	free(file->path);
 	properties_release(&file->properties);
 	zk_servers_release(&file->servers);
-	*file = (struct config_file){.server = DEFAULT_SERVER};
+	*file = (struct config_file){.warn = file->warn, .server = DEFAULT_SERVER};
 }
 
 static bool mentions_zkcli(const char *text, size_t size)
@@ -108,8 +107,8 @@ static bool warn_of_near_miss(const struct config_file *file)
 
 		if (!spelling_is_near_miss(property->key, CONFIG_FILE_SERVER_KEY))
 			continue;
-		message_warn("%s:%d: %s is not %s, so the file is skipped", file->path,
-			     property->line, property->key, CONFIG_FILE_SERVER_KEY);
+		file->warn("%s:%d: %s is not %s, so the file is skipped", file->path,
+			   property->line, property->key, CONFIG_FILE_SERVER_KEY);
 		has_near_miss = true;
 	}
 	return has_near_miss;
@@ -131,7 +130,7 @@ static void remember(struct config_file *file, struct config_file *skipped, bool
 	struct error ignored;
 
 	*skipped = *file;
-	*file = (struct config_file){0};
+	*file = (struct config_file){.warn = skipped->warn};
 	if (is_understood)
 		(void)parse_servers(skipped, &ignored); /* A failure leaves the list empty. */
 }
@@ -156,11 +155,11 @@ static int try_path(struct config_file *file, struct config_file *skipped, const
 		return error;
 	may_name_servers = file->has_server_key || (error && error != -EISDIR && !file->is_foreign);
 	if (file->has_server_key)
-		message_warn("%s is skipped, because %s", path, danger);
+		file->warn("%s is skipped, because %s", path, danger);
 	else if (needs_server && error)
-		message_warn("%s; the file is skipped", ret_error->text);
+		file->warn("%s; the file is skipped", ret_error->text);
 	else if (needs_server && file->properties.count == 0)
-		message_warn("%s is skipped, because it has no properties", path);
+		file->warn("%s is skipped, because it has no properties", path);
 	else if (warn_of_near_miss(file))
 		may_name_servers = true;
 	if (may_name_servers && !skipped->path)
@@ -194,23 +193,23 @@ static int search(struct config_file *file, struct config_file *skipped, bool ne
 }
 
 int config_file_load(struct config_file *file, struct config_file *skipped,
-		     const struct settings *settings, struct error *ret_error)
+		     const struct config_request *request, struct error *ret_error)
 {
-	const char *path = settings->config_path ? settings->config_path : getenv("ZKCLI_CONFIG");
+	const char *path = request->path ? request->path : getenv("ZKCLI_CONFIG");
 	struct stat status;
 	int error = 0;
 
-	*file = *skipped = (struct config_file){.server = DEFAULT_SERVER};
+	*file = *skipped = (struct config_file){.warn = request->warn, .server = DEFAULT_SERVER};
 	if (!path)
-		error = search(file, skipped, !settings->server, ret_error);
-	else if (*path || settings->config_path)
+		error = search(file, skipped, !request->has_servers, ret_error);
+	else if (*path || request->path)
 		error = read_properties(file, path, 0, &status, ret_error);
 	if (!error && file->path)
 		error = parse_servers(file, ret_error);
-	if (!error || path || !settings->server)
+	if (!error || path || !request->has_servers)
 		return error;
 	/* A broken file that nobody asked for must not stop a script that names its servers. */
-	message_warn("%s; the file is skipped", ret_error->text);
+	file->warn("%s; the file is skipped", ret_error->text);
 	config_file_release(file);
 	return 0;
 }

@@ -1,4 +1,4 @@
-#include "src/cli/config_values.h"
+#include "src/client/config_values.h"
 
 #include <errno.h>
 #include <libgen.h>
@@ -9,11 +9,10 @@
 #include "src/base/mem.h"
 #include "src/base/spelling.h"
 #include "src/base/text.h"
-#include "src/cli/messages.h"
 
 enum kind { TEXT, BOOLEAN, PATH, PASSWORD };
 
-/* These are the keys that profile.c reads, and those that a Java client also needs for TLS. */
+/* These are the keys that zkcli reads, and those that a Java client also needs for TLS. */
 static const struct key {
 	const char *name;
 	enum kind kind;
@@ -70,10 +69,10 @@ static void warn_of_unknown(const struct config_file *file, const struct propert
 	for (const struct key *key = keys; key->name; key++)
 		spelling_consider(&guess, property->key, key->name);
 	if (guess.name)
-		message_warn("%s:%d: unknown key; it has no effect (is %s meant?)", file->path,
-			     property->line, guess.name);
+		file->warn("%s:%d: unknown key; it has no effect (is %s meant?)", file->path,
+			   property->line, guess.name);
 	else if (file->has_server_key || text_begins_with(property->key, "zkcli."))
-		message_warn("%s:%d: unknown key; it has no effect", file->path, property->line);
+		file->warn("%s:%d: unknown key; it has no effect", file->path, property->line);
 }
 
 /* A link to the file is followed. A pipe has no directory, so its paths stay as they are. */
@@ -101,7 +100,7 @@ static int prepare(const struct config_file *file, struct property *property, en
 	if (!*value && file->has_server_key && kind != PASSWORD)
 		oddity = "the value is empty, so the default applies";
 	if (oddity)
-		message_warn("%s:%d: %s: %s", file->path, property->line, property->key, oddity);
+		file->warn("%s:%d: %s: %s", file->path, property->line, property->key, oddity);
 	if (kind == PATH && file->has_server_key) {
 		make_absolute(file, property);
 	} else if (kind == BOOLEAN && *value && strcasecmp(value, "true") != 0 &&
@@ -110,7 +109,7 @@ static int prepare(const struct config_file *file, struct property *property, en
 			  property->line, property->key);
 		if (file->has_server_key)
 			return -EINVAL;
-		message_warn("%s; this value means false", ret_error->text);
+		file->warn("%s; this value means false", ret_error->text);
 	}
 	return 0;
 }
@@ -120,7 +119,7 @@ int config_values_prepare(struct config_file *file, struct error *ret_error)
 	int error = 0;
 
 	if (file->properties.count == 0)
-		message_warn("%s has no properties", file->path);
+		file->warn("%s has no properties", file->path);
 	for (size_t i = 0; i < file->properties.count && !error; i++) {
 		struct property *property = &file->properties.entries[i];
 		const struct key *key = find_key(property->key);
@@ -131,4 +130,85 @@ int config_values_prepare(struct config_file *file, struct error *ret_error)
 			warn_of_unknown(file, property);
 	}
 	return error;
+}
+
+/* ---- meanings ---- */
+
+const char *config_values_find(const struct config_values *values, const char *key)
+{
+	const struct property *property = NULL;
+
+	for (size_t i = 0; i < 2 && !property; i++)
+		if (values->sources[i])
+			property = properties_find(values->sources[i], key);
+	return property && *property->value ? property->value : NULL;
+}
+
+static bool is_true(const struct config_values *values, const char *key, bool otherwise)
+{
+	const char *value = config_values_find(values, key);
+
+	return value ? strcasecmp(value, "true") == 0 : otherwise;
+}
+
+/* The prefix ends in a dot. */
+static struct tls_file find_store(const struct config_values *values, const char *prefix)
+{
+	static const char *const suffixes[] = {"location", "password", "passwordPath"};
+	const char *found[3];
+
+	for (size_t i = 0; i < 3; i++) {
+		char *key = mem_printf("%s%s", prefix, suffixes[i]);
+
+		found[i] = config_values_find(values, key);
+		free(key);
+	}
+	return (struct tls_file){.name = found[0], .password = found[1], .password_file = found[2]};
+}
+
+/* As in Java, the client's own store does not inherit the password of the common one. */
+static struct tls_file find_key_store(const struct config_values *values)
+{
+	struct tls_file own = find_store(values, "zookeeper.ssl.client.keyStore.");
+
+	return own.name ? own : find_store(values, "zookeeper.ssl.keyStore.");
+}
+
+bool config_values_tls(const struct config_values *values, struct tls_options *ret_options)
+{
+	const char *protocols = config_values_find(values, "zookeeper.ssl.enabledProtocols");
+	bool asks = is_true(values, "zookeeper.ssl.ocsp", false);
+	bool jvm_checks = is_true(values, "com.sun.net.ssl.checkRevocation", false);
+
+	if (!is_true(values, "zookeeper.client.secure", false))
+		return false;
+	*ret_options = (struct tls_options){
+		.key_store = find_key_store(values),
+		.trust_store = find_store(values, "zookeeper.ssl.trustStore."),
+		.protocols = protocols ? protocols
+				       : config_values_find(values, "zookeeper.ssl.protocol"),
+		.cipher_suites = config_values_find(values, "zookeeper.ssl.ciphersuites"),
+		.checks_server_host = is_true(values, "zookeeper.ssl.hostnameVerification", true),
+		.checks_revocation = asks || is_true(values, "zookeeper.ssl.crl", jvm_checks),
+		.asks_responders = asks,
+	};
+	return true;
+}
+
+bool config_values_sasl(const struct config_values *values, struct config_sasl *ret_sasl)
+{
+	const char *file = config_values_find(values, "java.security.auth.login.config");
+	const char *section = config_values_find(values, "zookeeper.sasl.clientconfig");
+	const char *principal = config_values_find(values, "zookeeper.server.principal");
+	const char *service = config_values_find(values, "zookeeper.sasl.client.username");
+
+	if (!file || !is_true(values, "zookeeper.sasl.client", true))
+		return false;
+	*ret_sasl = (struct config_sasl){
+		.jaas_file = file,
+		.section = section ? section : "Client",
+		.principal = principal ? principal : service,
+		.kerberos_file = config_values_find(values, "java.security.krb5.conf"),
+	};
+	return true;
 }

@@ -1,14 +1,26 @@
-#ifndef CLI_CONFIG_FILE_H
-#define CLI_CONFIG_FILE_H
+#ifndef CLIENT_CONFIG_FILE_H
+#define CLIENT_CONFIG_FILE_H
 
+#include "src/base/error.h"
 #include "src/base/properties.h"
-#include "src/cli/settings.h"
 #include "src/zk/client_servers.h"
 
-/* Finds and reads client.properties, and knows which servers it is for. See zkcli(1). */
+/*
+ * Finds and reads client.properties for zkcli and the mount, and knows which servers it is for.
+ * See PROPERTIES in zkcli(1).
+ */
 #define CONFIG_FILE_SERVER_KEY "zkcli.server"
 
+typedef void config_warn_fn(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+struct config_request {
+	const char *path; /* NULL: $ZKCLI_CONFIG, or else the file is searched for */
+	bool has_servers; /* The user has named the servers. */
+	config_warn_fn *warn;
+};
+
 struct config_file {
+	config_warn_fn *warn;
 	char *path; /* NULL: there is no file */
 	struct properties properties;
 	bool has_server_key;
@@ -23,7 +35,7 @@ struct config_file {
  * if they are unknown. It is not trusted, and serves only for config_file_allows.
  */
 int config_file_load(struct config_file *file, struct config_file *skipped,
-		     const struct settings *settings, struct error *ret_error);
+		     const struct config_request *request, struct error *ret_error);
 void config_file_release(struct config_file *file);
 
 /*
