@@ -20,7 +20,9 @@ provide () {
 	new_host "$1" &&
 	at "$1" rm -rf /etc/zkfs /var/lib/zkfs /zk /backup &&
 	at "$1" ln -sf true /usr/bin/apt &&
-	(cd "$srcdir/scripts" && tar -c zk* -C "$builddir" zkfs zkfsd zkcli) | at "$1" tar -C /usr/bin -x
+	(cd "$srcdir/scripts" && tar -c zk* -C "$builddir" zkfs zkfsd zkcli) |
+		at "$1" tar -C /usr/bin -x &&
+	at "$1" ln -sf /usr/bin/zkfs /sbin/mount.zkfs
 }
 
 come_back () {

@@ -237,7 +237,8 @@ test_expect_success 'zkfs-install refuses to harm what is on a host' - <<\EOT
 	test_fails_with "not a node's folder" at zk4 zkfs-install /tmp &&
 	at zk1 zkfs-init --secure other zk1 zk2 zk3 &&
 	test_fails_with "not valid under" at zk1 zkfs-install other/zk1 &&
-	test_fails_with "has no server.pem" at zk1 "zkfs-init plain zk1 && zkfs-install plain/zk1" &&
+	test_fails_with "has no server.pem" \
+		at zk1 "zkfs-init --open plain zk1 && zkfs-install plain/zk1" &&
 	at zk1 cat /etc/zkfs/server.pem | cmp - ensemble/zk1/server.pem
 EOT
 
@@ -282,7 +283,8 @@ test_expect_success "a trial's members don't override a new ensemble, and its re
 EOT
 
 test_expect_success 'a mount point that cannot be made immutable refuses writes too' - <<\EOT
-	at zk4 "rm -r /zk && ln -sf false /usr/bin/chattr && zkfs-init alone zk4 && zkfs-install alone/zk4" &&
+	at zk4 "rm -r /zk && ln -sf false /usr/bin/chattr" &&
+	at zk4 "zkfs-init --open alone zk4 && zkfs-install alone/zk4" &&
 	at zk4 "echo kept >/zk/file && zkServer.sh stop" &&
 	refuses_writes zk4 &&
 	at zk4 "zkServer.sh start && grep kept /zk/file" &&
@@ -295,7 +297,7 @@ test_expect_success 'a mount point that cannot be made immutable refuses writes 
 EOT
 
 test_expect_success 'zkfs-install takes a byte-order mark, refuses UTF-16, and removes a node with a bad line' - <<\EOT
-	at zk4 "zkfs-init marked zk4 && sed 1d marked/zk4/zoo.cfg >plain.cfg" &&
+	at zk4 "zkfs-init --open marked zk4 && sed 1d marked/zk4/zoo.cfg >plain.cfg" &&
 	at zk4 "iconv -t UTF-16 plain.cfg >marked/zk4/zoo.cfg" &&
 	test_fails_with "save it as UTF-8" at zk4 zkfs-install marked/zk4 &&
 	printf '\357\273\277' | at zk4 "cat - plain.cfg >marked/zk4/zoo.cfg" &&
@@ -374,6 +376,20 @@ test_expect_success 'Add a client, and Renew a certificate' - <<\EOT
 	all_is_well
 EOT
 
+test_expect_success SYSTEMD 'an installed client mounts at boot, before its services' - <<\EOT
+	provide zk4 &&
+	admin "zkfs-init --client web1 && scp -rp clients/web1 root@zk4: &&
+		ssh root@zk4 zkfs-install web1" &&
+	printf '%s\n' '[Unit]' RequiresMountsFor=/zk '[Service]' Type=oneshot RemainAfterExit=yes \
+		'ExecStart=/bin/ls /zk/writes' '[Install]' WantedBy=multi-user.target |
+		at zk4 "cat >/etc/systemd/system/lister.service && systemctl enable lister" &&
+	cut_power zk4 && boot zk4 &&
+	wait_for 60 "at zk4 systemctl is-active lister zk.mount | grep -cx active | grep -x 2" &&
+	at zk4 "zkfs-install --remove && test ! -e /zk && zkfs-install /etc/zkfs/removed.*" &&
+	at zk4 "systemctl is-active zk.mount && ls /zk/writes" &&
+	cut_power zk4
+EOT
+
 # expire HOST FILE: that certificate has expired, on the host and in its folder.
 expire () {
 	admin "openssl pkey -in $1/$2
@@ -418,11 +434,12 @@ start_over () {
 	each_node "provide \$node ${1-}" &&
 	if test $# = 0
 	then
-		cat "$srcdir/scripts/zkfs-init"
+		access=${secure:---open} && cat "$srcdir/scripts/zkfs-init"
 	else
+		access=$secure &&
 		git -C "$srcdir" show "$release_commit:scripts/zkfs-init"
 	fi >init &&
-	sh init $secure --target /srv ensemble zk1 zk2 zk3
+	sh init $access --target /srv ensemble zk1 zk2 zk3
 }
 
 begin_writing () {
@@ -451,17 +468,19 @@ test_expect_success 'swapped folders get a warning, whose advice repairs the ens
 EOT
 
 test_expect_success "another ensemble's folder does not redirect a node's zkcli" - <<\EOT
-	at zk1 "zkfs-init other zk1 zk4 zk3 && zkfs-install other/zk1 2>&1" >out &&
+	at zk1 "zkfs-init --open other zk1 zk4 zk3 && zkfs-install other/zk1 2>&1" >out &&
 	test_grep "another ensemble: its server 2 is zk4, not zk2" out &&
 	test_status 1 at zk1 grep zk4 /etc/zkfs/client.properties &&
-	at zk1 "zkfs-init grown zk1 zk2 zk3 zk4 && zkfs-install grown/zk1 && grep zk4 /etc/zkfs/client.properties"
+	at zk1 "zkfs-init --open grown zk1 zk2 zk3 zk4 && zkfs-install grown/zk1" &&
+	at zk1 "grep zk4 /etc/zkfs/client.properties"
 EOT
 
 test_expect_success 'a host is recognized by its address too' - <<\EOT
 	provide zk4 &&
-	at zk4 "zkfs-init own 192.0.2.4 && zkfs-install own/192.0.2.4 2>&1" >out && ! grep warning out &&
+	at zk4 "zkfs-init --open own 192.0.2.4 && zkfs-install own/192.0.2.4 2>&1" >out &&
+	! grep warning out &&
 	provide zk4 &&
-	at zk4 "zkfs-init near 192.0.2.40 && zkfs-install near/192.0.2.40 2>&1" >out &&
+	at zk4 "zkfs-init --open near 192.0.2.40 && zkfs-install near/192.0.2.40 2>&1" >out &&
 	test_grep "meant for 192.0.2.40" out
 EOT
 
