@@ -182,7 +182,7 @@ test_expect_success FUSE 'a node starts without the separate stores that its mou
 		configure ssl.$store.location=not/store.pem &&
 		mount_for_now not "" server/zoo.cfg &&
 		status_has server "could not apply ssl.$store" &&
-		unmount not || return 1
+		umount_zkfs not || return 1
 	done
 '
 
