@@ -74,7 +74,9 @@ test_expect_success CURL 'another user of a node reads only what the modes allow
 '
 
 mounts_by_name () {
-	at "$1" "mount -t zkfs zk1,zk2,zk3 /mnt && grep public /mnt/public && umount /mnt"
+	at "$1" "mount -t zkfs zk1,zk2,zk3 /mnt && grep public /mnt/public" &&
+	test_fails_with "Permission denied" at "$1" "$nobody cat /mnt/hidden-name" &&
+	at "$1" umount /mnt
 }
 
 test_expect_success 'on a node, mount needs only the names of the hosts' '

@@ -15,10 +15,10 @@ BuildRequires:  libmicrohttpd-devel >= 0.9.72
 BuildRequires:  libuv-devel >= 1.40
 BuildRequires:  openssl-devel >= 3.0
 BuildRequires:  sqlite-devel >= 3.34
-Requires:       fuse3
+Requires:       fuse3 openssl
 Requires(pre):  shadow-utils
 Provides:       user(zkfs) group(zkfs)
-Recommends:     attr cyrus-sasl-md5 e2fsprogs openssl
+Recommends:     attr cyrus-sasl-md5 e2fsprogs
 
 %description
 zkfs mounts the namespace of any Apache ZooKeeper ensemble: znodes are files and
