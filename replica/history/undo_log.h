@@ -149,7 +149,7 @@ struct undo_log_last_acls {
 	struct zk_acls own;
 	struct zk_acls newest; /* of the path's newest znode, which may be the same one */
 	/*
-	 * Of the first successor that was deleted while it was not public, or else the newest again.
+	 * Of the first successor that was not public at its delete, or else the newest again.
 	 * Whoever may replace the newest znode must not be able to undo an owner's repair.
 	 */
 	struct zk_acls repaired;

@@ -27,7 +27,7 @@ const char *formation_obstacle(const struct election *election, int64_t *ret_sid
 /* Whether a server that was told to begin waits for the data of *ret_sid. */
 bool formation_waits_for_data(const struct election *election, int64_t *ret_sid);
 /*
- * Whether a peer's vote or its claim, which may be NULL, shows an ensemble that has transactions, or
+ * Whether a peer's vote or claim (which may be NULL) shows an ensemble that has transactions, or
  * was formed without this disk. An empty disk may then have replaced one with acknowledged writes.
  */
 bool formation_is_over(const struct election *election, const struct zab_vote *vote,

@@ -61,6 +61,9 @@ struct change {
 	char path[48];
 	session_id_t session_id;
 	uint32_t new_crc;
+	/* A delete of a znode that was not public has its czxid, and the CRC of its ACL. */
+	zxid_t private_czxid;
+	uint32_t acls_crc;
 };
 
 struct model {
@@ -77,6 +80,8 @@ struct model {
 	size_t gap_count;
 	/* Of the newest ACL of each path, also after a delete; 0 before its first write. */
 	uint32_t newest_acls_crcs[PATH_COUNT];
+	zxid_t newest_czxids[PATH_COUNT];
+	bool are_private[PATH_COUNT];
 	struct zk_acls acls[ACLS_COUNT];
 	struct buf acls_memory[2];
 	size_t answered;
@@ -239,6 +244,14 @@ static void expect_change(struct model *model, int32_t opcode, const char *path,
 		       "%s", path);
 }
 
+static void note_delete(struct model *model, size_t at)
+{
+	struct change *change = &model->changes[model->change_count - 1];
+
+	change->private_czxid = model->are_private[at] ? model->newest_czxids[at] : 0;
+	change->acls_crc = model->newest_acls_crcs[at];
+}
+
 static bool apply_to_shadow(struct model *model, struct txn_record record)
 {
 	const struct txn txn = {
@@ -265,14 +278,24 @@ static struct txn_record next_operation(struct model *model)
 	bool is_create = record.type != ZK_OP_DELETE && record.type != ZK_OP_SET_DATA &&
 			 record.type != ZK_OP_SET_ACL;
 	const struct znode *znode;
+	bool is_done;
 
-	if (apply_to_shadow(model, record))
+	is_done = apply_to_shadow(model, record);
+	if (is_done)
 		expect_change(model, is_create ? ZK_OP_CREATE : record.type, paths[at],
 			      is_create                       ? crc_of(record.create.data)
 			      : record.type == ZK_OP_SET_DATA ? crc_of(record.set_data.data)
 							      : old_crc);
-	if ((znode = tree_find(model->shadow, bytes_of_text(paths[at]))))
-		model->newest_acls_crcs[at] = crc_of(acl_list_acls(znode->acls).encoded);
+	if (is_done && is_create)
+		model->newest_czxids[at] = last_zxid(model) + 1;
+	if ((znode = tree_find(model->shadow, bytes_of_text(paths[at])))) {
+		const struct zk_acls acls = acl_list_acls(znode->acls);
+
+		model->newest_acls_crcs[at] = crc_of(acls.encoded);
+		model->are_private[at] = !zk_acls_are_public(&acls);
+	} else if (is_done) {
+		note_delete(model, at);
+	}
 	return record;
 }
 
@@ -302,6 +325,7 @@ static void close_session(struct model *model)
 		jute_write_ustring(&names, map_entry_key(at));
 		record.close_session.paths.count++;
 		expect_change(model, ZK_OP_DELETE, paths[path], 0);
+		note_delete(model, path);
 	}
 	record.close_session.paths.encoded = buf_bytes(&names);
 	assert_true(apply_to_shadow(model, record));
@@ -345,6 +369,15 @@ static void write_once(struct model *model)
 
 /* ---- checks ---- */
 
+static uint32_t repaired_acls_crc(const struct model *model, size_t at, zxid_t czxid)
+{
+	for (size_t i = 0; i < model->change_count; i++)
+		if (model->changes[i].private_czxid > czxid &&
+		    strcmp(model->changes[i].path, paths[at]) == 0)
+			return model->changes[i].acls_crc;
+	return model->newest_acls_crcs[at];
+}
+
 static void check_znode(struct model *model, zxid_t zxid, size_t at,
 			const struct undo_log_span *span)
 {
@@ -384,6 +417,9 @@ static void check_znode(struct model *model, zxid_t zxid, size_t at,
 	if (model->newest_acls_crcs[at] != 0 &&
 	    (model->gap_count == 0 || tree_find(recording->tree, path)))
 		assert_int_equal(crc_of(last.newest.encoded), model->newest_acls_crcs[at]);
+	if (model->newest_acls_crcs[at] != 0 && model->gap_count == 0)
+		assert_int_equal(crc_of(last.repaired.encoded),
+				 repaired_acls_crc(model, at, znode.stat.czxid));
 }
 
 static void check_change(struct model *model, const struct undo_log_change *found,
