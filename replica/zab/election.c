@@ -639,13 +639,12 @@ static void note_disk(struct election *election, struct election_peer *peer,
 	bool is_claimed = claim_read(notification->rest, &claim);
 
 	formation_note(peer, notification, is_claimed ? &claim : NULL);
+	formation_note_history(election, &notification->vote, is_claimed ? &claim : NULL);
 	if (election_is_searching(election) && election->right == ELECTION_FORMS &&
 	    !is_same_disk(&before, &peer->disk))
 		form_again(election);
-	if (formation_is_over(election, &notification->vote, is_claimed ? &claim : NULL))
-		election->has_seen_history = true;
 	if (election_is_searching(election) && election->right == ELECTION_BEGINS &&
-	    election->has_seen_history) {
+	    formation_is_over(election)) {
 		election_trace(election, RULE_FORMATION, "stops voting: the ensemble is not new");
 		stop_voting(election);
 	}

@@ -179,9 +179,11 @@ struct election {
 	msec_t finalize_at_ms;
 	bool is_decided;
 	struct candidacy candidacy;
-	bool may_bootstrap;    /* see election_set_bootstrap */
-	bool has_seen_history; /* It overrides that; see formation_is_over. */
-	bool waits_for_data;   /* an empty store, unless it may bootstrap */
+	bool may_bootstrap;  /* see election_set_bootstrap */
+	bool waits_for_data; /* an empty store, unless it may bootstrap */
+	/* What peers have shown since the start, for formation_is_over. */
+	bool has_seen_transactions;
+	int64_t seen_epoch;
 #ifdef WITH_MUTATIONS
 	int mutation; /* enum zab_mutation */
 #endif

@@ -185,12 +185,20 @@ bool formation_waits_for_data(const struct election *election, int64_t *ret_sid)
 	return is_data_about;
 }
 
-bool formation_is_over(const struct election *election, const struct zab_vote *vote,
-		       const struct claim *claim)
+void formation_note_history(struct election *election, const struct zab_vote *vote,
+			    const struct claim *claim)
 {
-	return vote->peer_epoch > election->disk.accepted_epoch ||
-	       (vote->peer_epoch > 0 && vote->zxid > 0) ||
-	       (claim && rights_has_vote(claim->standing) && claim->logged != 0);
+	if (vote->peer_epoch > election->seen_epoch)
+		election->seen_epoch = vote->peer_epoch;
+	if ((vote->peer_epoch > 0 && vote->zxid > 0) ||
+	    (claim && rights_has_vote(claim->standing) && claim->logged != 0))
+		election->has_seen_transactions = true;
+}
+
+bool formation_is_over(const struct election *election)
+{
+	return election->has_seen_transactions ||
+	       election->seen_epoch > election->disk.accepted_epoch;
 }
 
 /* Restored data is what a server waits for that must not begin an empty ensemble. */
@@ -215,7 +223,7 @@ enum election_right formation_right(const struct election *election)
 	if (election->waits_for_data && !election->may_bootstrap && is_blank &&
 	    !has_restored_peer(election))
 		return ELECTION_NO_VOTE;
-	if (election->may_bootstrap && is_blank && !election->has_seen_history &&
+	if (election->may_bootstrap && is_blank && !formation_is_over(election) &&
 	    !formation_waits_for_data(election, &sid))
 		return ELECTION_BEGINS;
 	return formation_obstacle(election, &sid) ? ELECTION_NO_VOTE : ELECTION_FORMS;

@@ -26,12 +26,14 @@
 const char *formation_obstacle(const struct election *election, int64_t *ret_sid);
 /* Whether a server that was told to begin waits for the data of *ret_sid. */
 bool formation_waits_for_data(const struct election *election, int64_t *ret_sid);
+/* Remember what a peer's vote and its claim, which may be NULL, show of the ensemble's past. */
+void formation_note_history(struct election *election, const struct zab_vote *vote,
+			    const struct claim *claim);
 /*
- * Whether a peer's vote or claim (which may be NULL) shows an ensemble that has transactions, or
- * was formed without this disk. An empty disk may then have replaced one with acknowledged writes.
+ * Whether the ensemble has transactions, or was formed without this disk. An empty disk may then
+ * have replaced one with acknowledged writes. The answer is valid only during an election.
  */
-bool formation_is_over(const struct election *election, const struct zab_vote *vote,
-		       const struct claim *claim);
+bool formation_is_over(const struct election *election);
 /* The right to vote that a server without one has now. */
 enum election_right formation_right(const struct election *election);
 /* The vote for the best that any voter holds. */

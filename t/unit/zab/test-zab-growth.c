@@ -131,6 +131,31 @@ static void an_ensemble_that_was_begun_is_not_stopped_by_other_data(void **state
 	assert_applied(2, "a b");
 }
 
+/* 1 has promised the first epoch, and still follows 2 when that returns from a power cut. */
+static void an_interrupted_first_start_is_completed(void **state)
+{
+	(void)state;
+	for (int64_t sid = 1; sid <= 3; sid++)
+		node(sid)->config.may_bootstrap = true;
+	hold(2, true);
+	start(1);
+	start(2);
+	for (int i = 0; i < 1000 && node(1)->disk.accepted_epoch == 0; i++)
+		run_for(5);
+	run_for(50);
+	sim_net_cut(&cluster.net, 2, 1);
+	hold(2, false);
+	run_for(100);
+	assert_int_equal(node(1)->disk.current_epoch, 0);
+	assert_int_equal(node(2)->disk.current_epoch, 1);
+	sim_host_crash(node(2), true);
+	sim_net_mend(&cluster.net, 2, 1);
+	start(2);
+	run_for(60000);
+	propose(cluster_await(&cluster, 2), "a");
+	assert_applied(1, "a");
+}
+
 /* 3 has never run, but 1 can't tell that from a replaced disk which had writes that it lacks. */
 static void an_initialized_server_that_comes_late_waits_for_a_leader(void **state)
 {
@@ -573,6 +598,7 @@ int main(void)
 		TEST(a_new_ensemble_is_not_begun_beside_data_that_has_no_ensemble),
 		TEST(a_new_ensemble_is_not_begun_while_the_data_is_away),
 		TEST(an_ensemble_that_was_begun_is_not_stopped_by_other_data),
+		TEST(an_interrupted_first_start_is_completed),
 		TEST(an_initialized_server_that_comes_late_waits_for_a_leader),
 		TEST(new_servers_do_not_elect_one_that_waits_for_data),
 		TEST_FIVE(a_leader_whose_followers_can_not_promise_elects_again),
