@@ -415,11 +415,14 @@ static void observe(struct world *world, struct end *end, int64_t sid)
 	feed_packet(world, end, ZAB_ACK, zxid_make(epoch_of(world), 0), BYTES_NULL);
 }
 
+/* A server without data votes only in an ensemble that has none. */
 static void vote(struct world *world)
 {
+	const struct zab_vote first = {.leader = 2};
+	const struct zab_vote best = {.leader = 2, .zxid = INT64_MAX, .peer_epoch = INT32_MAX};
 	const struct notification notification = {
 		.state = ZAB_LOOKING,
-		.vote = {.leader = 2, .zxid = INT64_MAX, .peer_epoch = INT32_MAX},
+		.vote = epoch_of(world) == 0 ? first : best,
 		.election_epoch = INT32_MAX + ++world->vote_count,
 		.version = NOTIFICATION_VERSION,
 		.config = bytes_of_text(follower),
