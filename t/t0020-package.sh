@@ -109,6 +109,8 @@ test_expect_success 'an upgrade keeps a reconfiguration, mounts and their sessio
 		server.1=127.0.0.1:2888:3888;127.0.0.1:2181
 	END
 	echo 1 >"$root/var/lib/zkfs/myid" &&
+	test_fails_with "through the quorum port" on_machine zkfsd --check /etc/zkfs/zoo.cfg &&
+	sed -i /^clientGroup=/d "$root/etc/zkfs/zoo.cfg" &&
 	on_machine systemctl restart zkfsd &&
 	wait_for 20 "on_machine zkcli -q ls /" &&
 	on_machine zkcli -q reconfig -add "server.5=127.0.0.1:5:6:observer;127.0.0.1:7" &&

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "replica/config/config_keys.h"
 #include "replica/config/configuration_impl.h"
 #include "replica/config/dynamic_config.h"
 #include "replica/config/plain_port.h"
@@ -215,10 +216,24 @@ int config_set_directories(struct config *config)
 	return 0;
 }
 
+static int check_misplaced_guards(struct config *config)
+{
+	const struct config_key *key;
+
+	for (size_t i = 0; (key = config_key_at(i)); i++)
+		if (config->is_guard_misplaced[i] && !config->is_key_given[i])
+			return config_fail_missing(config, key->name,
+						   "has no effect as a -D option, which would "
+						   "leave a protection off; set it in this file");
+	return 0;
+}
+
 int config_check(struct config *config)
 {
 	int error = config_set_directories(config);
 
+	if (error == 0)
+		error = check_misplaced_guards(config);
 	if (error < 0)
 		return error;
 	if (config->skip_acl)

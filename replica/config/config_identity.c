@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "replica/config/configuration_impl.h"
 #include "src/base/mem.h"
@@ -231,6 +232,21 @@ static int check_quorum_sasl(struct config *config)
 	return 0;
 }
 
+/* Whoever is admitted as a server gets the whole tree. */
+static int check_client_group(struct config *config)
+{
+	bool needs_certificate = config->quorum_has_tls && !config->quorum_port_unification &&
+				 strcasecmp(config->quorum_tls.client_auth, "need") == 0;
+
+	if (!config->client_group || !config_is_ensemble(config) || needs_certificate ||
+	    config->quorum_sasl.is_required)
+		return 0;
+	return config_fail_missing(config, "clientGroup",
+				   "any user could still read the tree through the quorum port; "
+				   "require certificates (sslQuorum) or a login "
+				   "(quorum.auth.serverRequireSasl) there, or remove this key");
+}
+
 int config_check_identity(struct config *config)
 {
 	int error = make_rules(config);
@@ -240,5 +256,7 @@ int config_check_identity(struct config *config)
 		return error;
 	check_super_digest(config);
 	error = check_enforced(config);
+	if (error == 0)
+		error = check_client_group(config);
 	return error < 0 ? error : check_quorum_sasl(config);
 }

@@ -349,9 +349,17 @@ static void keep_unknown(struct config *config, const struct place *place, const
 	free(before);
 }
 
-int config_refuse_misspelled_guard(struct config *config, const struct place *place)
+const char *config_wanted_guard(const char *name, const char *value)
 {
-	const char *guard = config_guard_like(place->key);
+	const char *guard = config_guard_like(name);
+
+	return config_guard_is_switch(guard) && says_off(value) ? NULL : guard;
+}
+
+int config_refuse_misspelled_guard(struct config *config, const struct place *place,
+				   const char *value)
+{
+	const char *guard = config_wanted_guard(place->key, value);
 
 	if (!guard)
 		return 0;
@@ -382,7 +390,8 @@ int config_set(struct config *config, const struct place *place, const char *val
 	const struct config_key *key = config_key_find(place->key);
 
 	ASSERT(key);
-	if (text_ends_with(key->name, "*") && config_refuse_misspelled_guard(config, place) < 0)
+	if (text_ends_with(key->name, "*") &&
+	    config_refuse_misspelled_guard(config, place, value) < 0)
 		return -EINVAL;
 	config->is_key_given[config_key_index(key)] = true;
 	switch (key->kind) {

@@ -221,7 +221,7 @@ static int parse_key(struct config *config, const struct properties *properties,
 	if (is_member_key(place->key) || is_moot(properties, place->key))
 		return 0;
 	if (!config_key_find(place->key))
-		return config_refuse_misspelled_guard(config, place);
+		return config_refuse_misspelled_guard(config, place, value);
 	if (strcmp(place->key, "peerType") == 0)
 		return set_peer_type(config, place, value);
 	return config_set(config, place, value);
@@ -235,7 +235,7 @@ static void find_unknown_keys(struct config *config, const char *file,
 		const struct property *at = &properties->entries[i];
 
 		if (!is_member_key(at->key) && !config_key_find(at->key) &&
-		    !config_guard_like(at->key))
+		    !config_wanted_guard(at->key, at->value))
 			config_warn_unknown(config, &(struct place){file, at->line, at->key});
 	}
 }
@@ -360,6 +360,9 @@ static bool is_jvm_security_property(const char *name)
 	return false;
 }
 
+/* A shorter property of another program, such as runId, resembles a key by chance. */
+enum { DISTINCT_NAME_SIZE_MIN = 10 };
+
 static int parse_jvm_property(struct config *config, const struct place *place, const char *value)
 {
 	static const char prefix[] = "zookeeper.";
@@ -370,12 +373,10 @@ static int parse_jvm_property(struct config *config, const struct place *place, 
 	if (key && key->is_system)
 		return config_set(config, place, value);
 	key = config_key_find(name);
-	if (key && config_guard_like(name))
-		return config_fail(config, place,
-				   "has no effect here, which would leave a protection off; set %s "
-				   "in zoo.cfg, and remove this option",
-				   config_guard_like(name));
-	if (config_refuse_misspelled_guard(config, place) < 0)
+	if (key && strcmp(key->name, name) == 0 && config_wanted_guard(name, value))
+		config->is_guard_misplaced[config_key_index(key)] = true;
+	else if ((has_prefix || strlen(name) >= DISTINCT_NAME_SIZE_MIN) &&
+		 config_refuse_misspelled_guard(config, place, value) < 0)
 		return -EINVAL;
 	if (!has_prefix) {
 		if (is_jvm_security_property(name))

@@ -299,7 +299,8 @@ struct config {
 	size_t group_count;
 	int64_t myid; /* -1: there is no myid file */
 
-	bool is_key_given[CONFIG_KEYS_MAX]; /* by config_key_index */
+	bool is_key_given[CONFIG_KEYS_MAX];       /* by config_key_index */
+	bool is_guard_misplaced[CONFIG_KEYS_MAX]; /* A -D option asks for it, without effect. */
 	char *warnings[CONFIG_WARNINGS_MAX];
 	size_t warning_count;
 	char *unknown_keys; /* NULL: none; where they stand, and what they are like */

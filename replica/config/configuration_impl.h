@@ -63,8 +63,11 @@ const char *config_jaas_path(const struct config *config); /* NULL: there is no 
 /* Adds the key to config->ignored_keys. */
 void config_note_ignored(struct config *config, const char *key);
 
-/* Fails if this key, which is not in the table, looks like a guard (config_guard.h). */
-int config_refuse_misspelled_guard(struct config *config, const struct place *place);
+/* The guard (config_guard.h) that this name resembles, unless the value turns it off; or NULL. */
+const char *config_wanted_guard(const char *name, const char *value);
+/* Fails if this key, which is not in the table, is a wanted guard. */
+int config_refuse_misspelled_guard(struct config *config, const struct place *place,
+				   const char *value);
 
 /* The warning of a key that nobody knows. */
 void config_warn_unknown(struct config *config, const struct place *place);

@@ -12,6 +12,14 @@
 
 #define SASL_PROVIDER "authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider\n"
 
+#define GROUP_IN_ENSEMBLE                                                                          \
+	"clientGroup=zkfs\ninitLimit=5\nsyncLimit=5\n"                                             \
+	"server.1=a:1:2\nserver.2=b:1:2\nserver.3=c:1:2\n"
+#define QUORUM_TLS                                                                                 \
+	"sslQuorum=true\nssl.quorum.keyStore.location=k.pem\n"                                     \
+	"ssl.quorum.trustStore.location=t.pem\n"
+#define QUORUM_SASL "quorum.auth.enableSasl=true\nquorum.auth.learnerRequireSasl=true\n"
+
 /* phrase is a part of the refusal, or NULL if the configuration is accepted. */
 static void expect(const char *flags, const char *lines, const char *phrase)
 {
@@ -20,6 +28,7 @@ static void expect(const char *flags, const char *lines, const char *phrase)
 	int error;
 
 	config_init(&config);
+	config.myid = 1;
 	error = config_parse_jvm_flags(&config, flags);
 	if (error == 0)
 		error = config_parse(&config, "zoo.cfg", text, strlen(text));
@@ -98,12 +107,34 @@ static void every_guard_is_refused_without_its_last_letter(void **state)
 
 static void a_guard_in_the_wrong_place_is_refused(void **state)
 {
-	expect("-Dzookeeper.sslQuorum=true", "", "set sslQuorum in zoo.cfg");
-	expect("-DclientPortAddress=127.0.0.1", "", "set clientPortAddress in zoo.cfg");
+	expect("-Dzookeeper.sslQuorum=true", "", "sslQuorum: has no effect as a -D option");
+	expect("-DclientPortAddress=127.0.0.1", "", "clientPortAddress: has no effect as a -D");
 	expect("\"-Dzookeeper.enforce.auth.enabled=true\"", "", "without quotes");
 	expect("\xe2\x80\x93"
 	       "Dzookeeper.ssl.crl=true",
 	       "", "write -Dzookeeper.ssl.crl=");
+}
+
+static void a_mistake_that_opens_nothing_is_accepted(void **state)
+{
+	expect("-Dzookeeper.clientPortAddress=127.0.0.1", "clientPortAddress=127.0.0.1", NULL);
+	expect("-Dzookeeper.sslQuorum=false -Dzookeeper.audit.enabled=false", "", NULL);
+	expect("", "audit.enabled=false\nmetricsProvider.ssl.need.client.aut=false", NULL);
+	expect("-DrunId=7 -Dssl.cert=/x", "", NULL);
+	expect("", "admin.enableserver=false", "write admin.enableServer,");
+	expect("-Dzookeeper.runas=zkfs", "", "write runAs,");
+	expect("-Denforce.auth.enable=true", "", "write enforce.auth.enabled,");
+}
+
+static void a_client_group_needs_closed_quorum_ports(void **state)
+{
+	expect("", "clientGroup=zkfs", NULL);
+	expect("", GROUP_IN_ENSEMBLE, "through the quorum port");
+	expect("", GROUP_IN_ENSEMBLE QUORUM_TLS, NULL);
+	expect("", GROUP_IN_ENSEMBLE QUORUM_TLS "portUnification=true", "through the quorum port");
+	expect("", GROUP_IN_ENSEMBLE QUORUM_TLS "ssl.quorum.clientAuth=want", "the quorum port");
+	expect("", GROUP_IN_ENSEMBLE QUORUM_SASL, "through the quorum port");
+	expect("", GROUP_IN_ENSEMBLE QUORUM_SASL "quorum.auth.serverRequireSasl=true", NULL);
 }
 
 static void an_argument_file_is_refused(void **state)
@@ -132,6 +163,8 @@ int main(void)
 		cmocka_unit_test(other_misspellings_are_warnings),
 		cmocka_unit_test(every_guard_is_refused_without_its_last_letter),
 		cmocka_unit_test(a_guard_in_the_wrong_place_is_refused),
+		cmocka_unit_test(a_mistake_that_opens_nothing_is_accepted),
+		cmocka_unit_test(a_client_group_needs_closed_quorum_ports),
 		cmocka_unit_test(an_argument_file_is_refused),
 		cmocka_unit_test(half_a_request_is_refused),
 	};
