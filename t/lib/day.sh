@@ -590,6 +590,7 @@ test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgr
 	test_equal inactive "$(at zk1 systemctl is-active zkfs-backup-due.timer)" &&
 	runs_installed_programs zk1 &&
 	all_is_well &&
+	at zk1 systemctl stop zkfs-node &&
 	at zk1 "set -e; $(example Upgrade | sed 's/^zk1# //; 1a zkfs-install --repair')" &&
 	runs_installed_programs zk1 &&
 	all_is_well &&
