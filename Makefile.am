@@ -7,7 +7,7 @@ GNUMAKEFLAGS = --no-builtin-rules
 
 # config.h comes first everywhere: it says which extensions of libc are seen.
 AM_CPPFLAGS = -include config.h -I$(top_builddir) -I$(top_srcdir)
-AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) \
+AM_CFLAGS = -std=gnu23 $(WARN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(SAN_CFLAGS) $(UV_CFLAGS) \
 	$(SQLITE_CFLAGS) $(DEFLATE_CFLAGS) $(CRYPTO_CFLAGS) $(SASL_CFLAGS) $(EDIT_CFLAGS) $(FUSE_CFLAGS) \
 	$(HTTP_CFLAGS) $(CMOCKA_CFLAGS)
 common_ldflags = $(LINKER_LDFLAGS) $(LIBC_LDFLAGS) $(HARDEN_LDFLAGS) $(SAN_CFLAGS) -Wl,--as-needed

@@ -19,6 +19,18 @@ AM_CONDITIONAL([DEVELOPER], [test "$enable_developer" = yes])
 
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
+
+# The distributions' own compilers build the packages and the image, so this asks for the language
+# and not for a version. Makefile.am passes the flag.
+AC_MSG_CHECKING([whether $CC compiles C23])
+saved_CFLAGS=$CFLAGS
+CFLAGS="-std=gnu23 $CFLAGS"
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#include <stdckdint.h>
+static_assert(true);]])], [AC_MSG_RESULT([yes])], [
+  AC_MSG_RESULT([no])
+  AC_MSG_ERROR([zkfs needs a compiler for C23, such as GCC 16 or Clang 22. Name it with CC=.])])
+CFLAGS=$saved_CFLAGS
+
 AC_SYS_LARGEFILE
 AM_PROG_AR
 AC_PROG_RANLIB

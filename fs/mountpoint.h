@@ -1,7 +1,6 @@
 #ifndef FS_MOUNTPOINT_H
 #define FS_MOUNTPOINT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

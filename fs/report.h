@@ -1,8 +1,6 @@
 #ifndef FS_REPORT_H
 #define FS_REPORT_H
 
-#include <stdbool.h>
-
 /*
  * How the start went. In the background (src/base/daemon.h), the child makes the mount and reports
  * once, and the parent exits with that status.

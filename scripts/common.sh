@@ -20,22 +20,22 @@ APK_PACKAGES="build-base linux-headers autoconf automake pkgconf bash fuse3 fuse
 # and the tools that must work on a mount.
 # shellcheck disable=SC2034 # scripts/test reads it
 TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
-	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless python3 python3-kazoo
-	python3-pure-sasl python3-kerberos krb5-kdc krb5-admin-server krb5-user openssl
+	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless
+	krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr curl ca-certificates git openssh-client libfaketime
 	rsync strace tini vim-tiny borgbackup sqlite3 xz-utils procps iproute2 e2fsprogs chromium prometheus"
 # To build and check the Debian package.
 DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"
 # For scripts/lint.
 # shellcheck disable=SC2034 # scripts/test reads it
-LINT_PACKAGES="clang clang-format clang-tidy flake8 shellcheck mandoc"
+LINT_PACKAGES="clang-22 clang-format clang-tidy-22 shellcheck mandoc"
 # For the tests of the package and of other programs in scripts/test --all.
 # shellcheck disable=SC2034 # scripts/test reads it
 ALL_PACKAGES="$DEB_PACKAGES debootstrap clickhouse-server emacs-nox haproxy nginx redis-server
 	openssh-server"
 # For libFuzzer in scripts/test --explore; llvm puts function names into its reports.
 # shellcheck disable=SC2034 # scripts/test reads it
-FUZZ_PACKAGES="clang libclang-rt-dev llvm"
+FUZZ_PACKAGES="clang-22 libclang-rt-22-dev llvm-22"
 
 say () {
 	printf '==> %s\n' "$*"

@@ -2,6 +2,7 @@
 EXTRA_DIST += %D%/common.sh %D%/test %D%/lint %D%/quickstart %D%/portability %D%/smoke .ci/run
 EXTRA_DIST += %D%/test-run %D%/test-report %D%/build-release %D%/releases
 EXTRA_DIST += %D%/test-select %D%/test-explore %D%/apache %D%/apache-jars
+EXTRA_DIST += %D%/python .python-version t/requirements.txt
 EXTRA_DIST += %D%/engines/host %D%/engines/lib.sh %D%/engines/images %D%/engines/docker
 EXTRA_DIST += %D%/kernels/fetch %D%/kernels/run %D%/kernels/init %D%/kernels/tests
 EXTRA_DIST += %D%/engines/cluster.sh %D%/engines/kubernetes

@@ -72,7 +72,7 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
-pure_headers='errno.h inttypes.h limits.h stdarg.h stdbool.h stddef.h stdint.h stdio.h stdlib.h
+pure_headers='errno.h inttypes.h limits.h stdarg.h stddef.h stdint.h stdio.h stdlib.h
 	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h isa-l/crc.h'
 impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtime strftime
 	rand random drand48 lrand48 getrandom getentropy arc4random
@@ -382,7 +382,7 @@ compile_headers () (
 	done |
 	$(configured CC) \
 		$(configured 'CPPFLAGS|(UV|SQLITE|DEFLATE|ISAL|CRYPTO|SASL|FUSE|HTTP)_CFLAGS') \
-		-std=gnu11 -Werror -fsyntax-only -include "$builddir/config.h" -I. -x c -
+		-std=gnu23 -Werror -fsyntax-only -include "$builddir/config.h" -I. -x c -
 )
 
 # A tag is opaque if a header declares it without a body, or uses it while no header defines it.

@@ -19,8 +19,8 @@ lints () {
 
 test_expect_success 'nothing is linted again at a release, except by the full check' - <<\EOT
 	mkdir bin scripts &&
-	printf '%s\n' '#!/bin/sh' 'echo "$2" >>linted; ! grep fault "$2"' >bin/clang-tidy &&
-	chmod +x bin/clang-tidy && PATH=$PWD/bin:$PATH &&
+	printf '%s\n' '#!/bin/sh' 'echo "$2" >>linted; ! grep fault "$2"' >bin/clang-tidy-22 &&
+	chmod +x bin/clang-tidy-22 && PATH=$PWD/bin:$PATH &&
 	cp "$srcdir/scripts/lint" "$srcdir/scripts/common.sh" scripts &&
 	git init -q && echo exempt >exempt.c && : >.clang-tidy && commit first &&
 	sed -i "s/^tidied_since=.*/tidied_since=$(git rev-parse HEAD)/" scripts/lint &&

@@ -3,7 +3,7 @@ test_description='scripts/test --changed runs the tests of the folders that diff
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
 prereq_GIT () { needs_program git; }
-prereq_PYTHON () { needs_program /usr/bin/python3; }
+prereq_PYTHON () { needs_program python3; }
 test_skip_file_without GIT,PYTHON
 
 commit () {

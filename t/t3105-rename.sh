@@ -111,6 +111,7 @@ test_expect_success 'open and stat of a file that others replace all the time: a
 	timeout 60 "$PYTHON" - "$server_addr" <<-\EOF
 	import multiprocessing, os, sys, time
 	from kazoo.client import KazooClient
+	multiprocessing.set_start_method("fork")
 	def replace_by_mv(mount):
 	    while time.monotonic() < end:
 	        with open(mount + "/new-" + mount, "w") as file:
@@ -144,6 +145,7 @@ test_expect_success 'a directory that is being renamed lists whole, or is an err
 	wait_for 5 'test "$(ls m2/dir0 | wc -l)" = 100' &&
 	timeout 60 "$PYTHON" - <<-\EOF
 	import multiprocessing, os, time
+	multiprocessing.set_start_method("fork")
 	end = time.monotonic() + 2
 	def lister(mount):
 	    seen = set()

@@ -297,6 +297,7 @@ EOT
 test_expect_success 'readers beside writers of long values never see parts of two' - <<\EOT
 	python m1/mixed m2/mixed <<-\EOF
 	import multiprocessing, os, sys, time
+	multiprocessing.set_start_method("fork")
 	def put(path, data):
 	    with open(path, "wb") as f:
 	        f.write(data)
@@ -321,6 +322,7 @@ test_expect_success 'readers beside writers of long values never see parts of tw
 	[j.start() for j in jobs]
 	[j.join() for j in jobs]
 	assert result.empty(), result.get()
+	assert all(j.exitcode == 0 for j in jobs)
 	EOF
 EOT
 
@@ -367,6 +369,7 @@ test_expect_success '100 processes on one mount: each meets its own values, and 
 	mkdir m1/hundred &&
 	timeout 120 "$PYTHON" - <<-\EOF
 	import multiprocessing, os
+	multiprocessing.set_start_method("fork")
 	def work(me):
 	    mine = "m1/hundred/%d" % me
 	    start.wait()
@@ -431,6 +434,7 @@ EOT
 test_expect_success 'O_EXCL: of many on two mounts one creates' - <<\EOT
 	python m1/exclusive m2/exclusive <<-\EOF
 	import multiprocessing, os, sys
+	multiprocessing.set_start_method("fork")
 	def contend(path, start, won, name):
 	    start.wait()
 	    try:
@@ -485,6 +489,7 @@ test_expect_success 'a counter that is incremented by compare-and-set from both 
 	printf 0 >m1/cas &&
 	python m1/cas m2/cas <<-\EOF &&
 	import errno, multiprocessing, os, sys, time
+	multiprocessing.set_start_method("fork")
 	def increment(path, times):
 	    while times:
 	        fd = os.open(path, os.O_RDWR)

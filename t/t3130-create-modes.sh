@@ -173,6 +173,7 @@ test_expect_success 'six processes that queue under one name at once lose no job
 	mkdir m2/crowd &&
 	"$PYTHON" - m2 <<-\EOF
 	import multiprocessing, os, pathlib, sys
+	multiprocessing.set_start_method("fork")
 	os.chdir(sys.argv[1])
 	target = pathlib.Path("crowd/.sequential/job-")
 	def put(number):

@@ -216,6 +216,7 @@ test_expect_success 'tar, rsync and 20 readers of files that 4 processes rewrite
 	done &&
 	timeout 100 "$PYTHON" - <<-\EOF
 	import multiprocessing, time
+	multiprocessing.set_start_method("fork")
 	def reads(number):
 	    end = time.monotonic() + 3
 	    while time.monotonic() < end:

@@ -7,7 +7,7 @@ test_skip_file_without FUSE,ROOT,KAZOO,INOTIFYWAIT,RSYNC,XATTR,RELEASED_SOURCE
 
 # passes SCRIPT COUNT: that many points of the release's script have run, and all have passed.
 passes () {
-	env -i -C "$release" PATH="$PATH" "t/$1" -s zkfsd | tee out &&
+	env -i -C "$release" PATH="$PATH" PYTHON="$PYTHON" "t/$1" -s zkfsd | tee out &&
 	test_equal "$2" "$(grep '^ok' out | grep -vci '# skip')" && ! grep '^not ok' out
 }
 

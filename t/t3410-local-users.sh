@@ -3,6 +3,9 @@ test_description='other local users: the port of an embedded replica, and the cr
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_skip_file_without FUSE,ROOT,XATTR
 
+# The virtual environment is in the source tree, which other users may be unable to enter.
+python=$(realpath "$PYTHON")
+
 as_nobody () {
 	setpriv --reuid=65534 --regid=65534 --clear-groups "$@"
 }
@@ -30,20 +33,20 @@ test_expect_success 'an embedded replica serves its own user, and refuses anothe
 	mount_zkfs m fmode=0600,dmode=0700 data/ &&
 	"$PYTHON" - plain "$(port_of m)" /by-root <client.py &&
 	test -e m/by-root &&
-	! as_nobody "$PYTHON" - plain "$(port_of m)" /by-nobody <client.py &&
+	! as_nobody "$python" - plain "$(port_of m)" /by-nobody <client.py &&
 	! test -e m/by-nobody &&
 	wait_for 5 "grep \"refused: .* option 'public'\" m.log"
 EOT
 
 test_expect_success IPV6 'the owner of an IPv6 socket is found, too' - <<\EOT
 	"$PYTHON" - mapped "$(port_of m)" /mapped <client.py &&
-	! as_nobody "$PYTHON" - mapped "$(port_of m)" /mapped-by-nobody <client.py
+	! as_nobody "$python" - mapped "$(port_of m)" /mapped-by-nobody <client.py
 EOT
 
 test_expect_success 'a connection that was closed before it was accepted does not pass as that of root' - <<\EOT
 	port=$(port_of m) && replica=$(status_of m replica_pid) &&
 	wait_for 10 'echo later >m/later && "$PYTHON" - hang-up $port /noise <client.py &&
-		silence $replica && as_nobody "$PYTHON" - hang-up $port /hung-up <client.py &&
+		silence $replica && as_nobody "$python" - hang-up $port /hung-up <client.py &&
 		kill -s CONT $replica && sync m && grep "user of this connection is unknown" m.log' &&
 	! test -e m/hung-up
 EOT
@@ -53,7 +56,7 @@ test_expect_success 'the port stays reserved while the replica is down, and stay
 	silence "$pid" &&
 	test_when_finished "kill -s CONT $pid" &&
 	kill -9 "$replica" && wait_for 10 "! alive $replica" &&
-	test_fails_with "in use" as_nobody "$PYTHON" - "$port" <<-\END &&
+	test_fails_with "in use" as_nobody "$python" - "$port" <<-\END &&
 		import socket, sys
 		other = socket.socket()
 		other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -63,13 +66,13 @@ test_expect_success 'the port stays reserved while the replica is down, and stay
 	kill -s CONT "$pid" &&
 	wait_for 20 'sync m' &&
 	test_equal "$port" "$(port_of m)" &&
-	! as_nobody "$PYTHON" - plain "$port" /by-nobody <client.py
+	! as_nobody "$python" - plain "$port" /by-nobody <client.py
 EOT
 
 test_expect_success 'with public it serves all local users' - <<\EOT
 	umount_zkfs m &&
 	mount_zkfs m public data &&
-	as_nobody "$PYTHON" - plain "$(port_of m)" /by-nobody <client.py &&
+	as_nobody "$python" - plain "$(port_of m)" /by-nobody <client.py &&
 	test -e m/by-nobody &&
 	umount_zkfs m
 EOT
@@ -82,18 +85,18 @@ test_expect_success STRACE,IPV6 'without netlink, /proc shows who connects' - <<
 	port=$(sed -n 's/^127.*://p' traced/log) &&
 	"$PYTHON" - plain "$port" /plain <client.py &&
 	"$PYTHON" - mapped "$port" /mapped <client.py &&
-	! as_nobody "$PYTHON" - plain "$port" /by-nobody <client.py &&
+	! as_nobody "$python" - plain "$port" /by-nobody <client.py &&
 	test_grep INJECTED traced/calls
 EOT
 
 test_expect_success 'a node serves all users at its client port, and only its own at the port of its mount' - <<\EOT
 	write_zoo_cfg node &&
 	mount_zkfs m '' node/zoo.cfg &&
-	as_nobody "$PYTHON" - plain "$(cat node/port)" /at-client-port <client.py &&
+	as_nobody "$python" - plain "$(cat node/port)" /at-client-port <client.py &&
 	inode=$(stat -L -c %i "/proc/$(status_of m replica_pid)/fd/5") &&
 	port=$((0x$(awk -v inode="$inode" '$10 == inode { print substr($2, 10) }' /proc/net/tcp))) &&
 	"$PYTHON" - plain "$port" /by-root <client.py &&
-	! as_nobody "$PYTHON" - plain "$port" /at-mount-port <client.py
+	! as_nobody "$python" - plain "$port" /at-mount-port <client.py
 EOT
 
 test_expect_success 'credentials with allow_other get a warning, unless modes restrict the mount' - <<\EOT

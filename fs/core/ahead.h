@@ -1,7 +1,6 @@
 #ifndef FS_AHEAD_H
 #define FS_AHEAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/bytes.h"

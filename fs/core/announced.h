@@ -1,8 +1,6 @@
 #ifndef FS_ANNOUNCED_H
 #define FS_ANNOUNCED_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/base/map.h"
 #include "src/zk/jute.h"

@@ -1,7 +1,6 @@
 #include "fs/core/call.h"
 
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,6 @@
 #ifndef FS_CREDENTIALS_H
 #define FS_CREDENTIALS_H
 
-#include <stdbool.h>
-
 #include "fs/core/attrs.h"
 
 struct request;

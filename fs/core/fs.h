@@ -1,7 +1,6 @@
 #ifndef FS_FS_H
 #define FS_FS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FUSE_USE_VERSION 312

@@ -42,7 +42,7 @@ static void close_all_but(int fd)
 	close_from_to(fd > 2 ? fd + 1 : 3, INT_MAX);
 }
 
-static _Noreturn void run_child(int socket, const char *name, void (*run)(int socket))
+[[noreturn]] static void run_child(int socket, const char *name, void (*run)(int socket))
 {
 	close_all_but(socket);
 	signal(SIGINT, SIG_IGN);

@@ -1,7 +1,6 @@
 #ifndef FS_INVAL_H
 #define FS_INVAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

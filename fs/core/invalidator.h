@@ -1,7 +1,6 @@
 #ifndef FS_INVALIDATOR_H
 #define FS_INVALIDATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

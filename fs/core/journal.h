@@ -1,7 +1,6 @@
 #ifndef FS_JOURNAL_H
 #define FS_JOURNAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,8 +1,6 @@
 #ifndef FS_NAME_H
 #define FS_NAME_H
 
-#include <stdbool.h>
-
 #include "fs/core/node.h"
 #include "src/base/bytes.h"
 

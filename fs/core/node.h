@@ -1,7 +1,6 @@
 #ifndef FS_NODE_H
 #define FS_NODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

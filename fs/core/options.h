@@ -1,7 +1,6 @@
 #ifndef FS_OPTIONS_H
 #define FS_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

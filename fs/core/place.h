@@ -1,8 +1,6 @@
 #ifndef FS_PLACE_H
 #define FS_PLACE_H
 
-#include <stdbool.h>
-
 #include "fs/core/node.h"
 #include "src/base/bytes.h"
 

@@ -1,7 +1,6 @@
 #ifndef FS_PROCESS_H
 #define FS_PROCESS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* FUSE names a caller by its thread ID. /proc shows its process, but only until the thread ends. */

@@ -1,8 +1,6 @@
 #ifndef FS_PROTECT_H
 #define FS_PROTECT_H
 
-#include <stdbool.h>
-
 #include "src/zk/acl.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef FS_REPLY_H
 #define FS_REPLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef FS_REQUEST_H
 #define FS_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "fs/core/fs.h"

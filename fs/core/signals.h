@@ -1,7 +1,6 @@
 #ifndef FS_SIGNALS_H
 #define FS_SIGNALS_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

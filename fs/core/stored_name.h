@@ -1,8 +1,6 @@
 #ifndef FS_STORED_NAME_H
 #define FS_STORED_NAME_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef FS_ZNODE_H
 #define FS_ZNODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "fs/core/attrs.h"

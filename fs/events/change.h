@@ -1,7 +1,6 @@
 #ifndef FS_CHANGE_H
 #define FS_CHANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

@@ -1,7 +1,6 @@
 #ifndef FS_COMMAND_H
 #define FS_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef FS_INJECT_H
 #define FS_INJECT_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "fs/core/fs.h"

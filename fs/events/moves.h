@@ -1,8 +1,6 @@
 #ifndef FS_MOVES_H
 #define FS_MOVES_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/zk/opcode.h"
 #include "src/zk/zxid.h"

@@ -2,7 +2,6 @@
 #define FS_NOTIFIER_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "fs/core/helper.h"

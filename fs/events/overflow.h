@@ -1,8 +1,6 @@
 #ifndef FS_OVERFLOW_H
 #define FS_OVERFLOW_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/zk/opcode.h"
 

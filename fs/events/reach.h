@@ -1,7 +1,6 @@
 #ifndef FS_REACH_H
 #define FS_REACH_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

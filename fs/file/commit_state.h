@@ -1,7 +1,6 @@
 #ifndef FS_COMMIT_STATE_H
 #define FS_COMMIT_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,7 +1,6 @@
 #ifndef FS_DRAFT_H
 #define FS_DRAFT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef FS_FILE_H
 #define FS_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "fs/core/fs.h"

@@ -1,7 +1,6 @@
 #ifndef FS_HANDLE_H
 #define FS_HANDLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

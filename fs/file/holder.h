@@ -1,7 +1,6 @@
 #ifndef FS_HOLDER_H
 #define FS_HOLDER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

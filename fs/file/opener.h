@@ -1,7 +1,6 @@
 #ifndef FS_OPENER_H
 #define FS_OPENER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "fs/core/process.h"

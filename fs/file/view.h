@@ -1,7 +1,6 @@
 #ifndef FS_VIEW_H
 #define FS_VIEW_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "src/zk/record.h"

@@ -1,7 +1,6 @@
 #ifndef FS_CONTENDER_H
 #define FS_CONTENDER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

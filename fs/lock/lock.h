@@ -1,8 +1,6 @@
 #ifndef FS_LOCK_H
 #define FS_LOCK_H
 
-#include <stdbool.h>
-
 #include "fs/core/fs.h"
 #include "fs/core/request.h"
 #include "fs/lock/lock_range.h"

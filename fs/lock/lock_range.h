@@ -1,7 +1,6 @@
 #ifndef FS_LOCK_RANGE_H
 #define FS_LOCK_RANGE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

@@ -1,7 +1,6 @@
 #ifndef ADMIN_EVENTS_H
 #define ADMIN_EVENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

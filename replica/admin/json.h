@@ -1,7 +1,6 @@
 #ifndef ADMIN_JSON_H
 #define ADMIN_JSON_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

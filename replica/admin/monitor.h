@@ -1,7 +1,6 @@
 #ifndef ADMIN_MONITOR_H
 #define ADMIN_MONITOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ADMIN_REQUEST_H
 #define ADMIN_REQUEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ADMIN_VIEW_H
 #define ADMIN_VIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

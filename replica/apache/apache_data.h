@@ -1,7 +1,6 @@
 #ifndef REPLICA_APACHE_APACHE_DATA_H
 #define REPLICA_APACHE_APACHE_DATA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <time.h>

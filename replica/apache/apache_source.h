@@ -1,7 +1,6 @@
 #ifndef REPLICA_APACHE_APACHE_SOURCE_H
 #define REPLICA_APACHE_APACHE_SOURCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/store/store.h"

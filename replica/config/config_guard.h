@@ -1,8 +1,6 @@
 #ifndef REPLICA_CONFIG_GUARD_H
 #define REPLICA_CONFIG_GUARD_H
 
-#include <stdbool.h>
-
 /*
  * A guard is a key that restricts or records access. Without its effect, a server would be more
  * open than its operator believes. So a guard that is misspelled, is in a place where it has no

@@ -343,7 +343,7 @@ static const struct config_key keys[] = {
 #define SYSTEM_PREFIX "zookeeper."
 
 enum { KEY_COUNT = sizeof(keys) / sizeof(keys[0]) };
-_Static_assert((int)KEY_COUNT <= CONFIG_KEYS_MAX, "struct config has a flag for each key");
+static_assert((int)KEY_COUNT <= CONFIG_KEYS_MAX, "struct config has a flag for each key");
 
 static bool matches(const struct config_key *key, const char *name)
 {

@@ -2,7 +2,6 @@
 #define REPLICA_IO_CONFIG_KEYS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_DYNAMIC_CONFIG_H
 #define REPLICA_IO_DYNAMIC_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/config/configuration.h"

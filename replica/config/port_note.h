@@ -1,7 +1,6 @@
 #ifndef REPLICA_CONFIG_PORT_NOTE_H
 #define REPLICA_CONFIG_PORT_NOTE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_IMPORT_H
 #define REPLICA_IO_IMPORT_H
 
-#include <stdbool.h>
-
 #include "replica/apache/apache_data.h"
 #include "replica/config/configuration.h"
 #include "replica/store/store.h"

@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_TAKEOVER_H
 #define REPLICA_IO_TAKEOVER_H
 
-#include <stdbool.h>
-
 #include "replica/config/configuration.h"
 #include "replica/store/store.h"
 

@@ -1,8 +1,6 @@
 #ifndef REPLICA_DATA_TAKEOVER_FENCE_H
 #define REPLICA_DATA_TAKEOVER_FENCE_H
 
-#include <stdbool.h>
-
 #include "replica/config/configuration.h"
 #include "src/base/error.h"
 

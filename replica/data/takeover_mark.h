@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_TAKEOVER_MARK_H
 #define REPLICA_IO_TAKEOVER_MARK_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #include "replica/apache/apache_data.h"

@@ -1,8 +1,6 @@
 #ifndef REPLICA_DATA_WRONG_TREE_H
 #define REPLICA_DATA_WRONG_TREE_H
 
-#include <stdbool.h>
-
 #include "src/base/error.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_CLIENTS_H
 #define REPLICA_IO_CLIENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

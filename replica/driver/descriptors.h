@@ -1,7 +1,6 @@
 #ifndef REPLICA_DRIVER_DESCRIPTORS_H
 #define REPLICA_DRIVER_DESCRIPTORS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/config/configuration.h"

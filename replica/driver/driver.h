@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_DRIVER_H
 #define REPLICA_IO_DRIVER_H
 
-#include <stdbool.h>
-
 #include "replica/config/configuration.h"
 #include "src/base/error.h"
 #include "src/io/loop.h"

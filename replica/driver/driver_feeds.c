@@ -195,7 +195,7 @@ static const char *find_full_disk(struct driver *driver)
 
 static void keep_log(struct driver *driver, struct peers_links *links)
 {
-	_Static_assert(ZAB_NEEDS_NO_LOG == STORE_KEEP_NOTHING, "one stands for the other");
+	static_assert(ZAB_NEEDS_NO_LOG == STORE_KEEP_NOTHING, "one stands for the other");
 	struct driver_feeds *feeds = driver->feeds;
 	zab_link_t link = ZAB_LINK_NONE;
 	zxid_t needed = find_needed(driver, &link);

@@ -54,8 +54,8 @@ enum {
 	EPOCH_WRITES_MAX = 16,
 };
 
-_Static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
-_Static_assert((int)TXN_SIZE_MAX <= (int)STORE_TXN_SIZE_MAX, "the store keeps any transaction");
+static_assert((int)ZAB_MARKS_SIZE_MAX <= (int)STORE_MARKS_SIZE_MAX, "the store keeps all marks");
+static_assert((int)TXN_SIZE_MAX <= (int)STORE_TXN_SIZE_MAX, "the store keeps any transaction");
 
 /* ---- events ---- */
 

@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_DRIVER_TRANSFER_H
 #define REPLICA_IO_DRIVER_TRANSFER_H
 
-#include <stdbool.h>
-
 #include "replica/driver/driver_impl.h"
 #include "replica/http/http.h"
 

@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_FOURLETTER_H
 #define REPLICA_IO_FOURLETTER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/admin/monitor.h"

@@ -1,7 +1,6 @@
 #ifndef REPLICA_DRIVER_GROUP_CHECK_H
 #define REPLICA_DRIVER_GROUP_CHECK_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "src/io/loop.h"

@@ -1,7 +1,6 @@
 #ifndef REPLICA_HISTORY_DIRECT_H
 #define REPLICA_HISTORY_DIRECT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

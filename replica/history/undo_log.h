@@ -1,7 +1,6 @@
 #ifndef REPLICA_HISTORY_UNDO_LOG_H
 #define REPLICA_HISTORY_UNDO_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_HTTP_H
 #define REPLICA_IO_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -1,7 +1,6 @@
 #ifndef METRICS_LIMIT_H
 #define METRICS_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,7 +1,6 @@
 #ifndef METRICS_METRICS_H
 #define METRICS_METRICS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

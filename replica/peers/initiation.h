@@ -1,7 +1,6 @@
 #ifndef REPLICA_PEERS_INITIATION_H
 #define REPLICA_PEERS_INITIATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef REPLICA_PEERS_PEERS_LINKS_H
 #define REPLICA_PEERS_PEERS_LINKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

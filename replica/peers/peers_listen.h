@@ -1,7 +1,6 @@
 #ifndef REPLICA_PEERS_PEERS_LISTEN_H
 #define REPLICA_PEERS_PEERS_LISTEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef REPLICA_PEERS_PEERS_SASL_H
 #define REPLICA_PEERS_PEERS_SASL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/quorum/quorum_server.h"

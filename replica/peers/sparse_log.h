@@ -1,8 +1,6 @@
 #ifndef REPLICA_PEERS_SPARSE_LOG_H
 #define REPLICA_PEERS_SPARSE_LOG_H
 
-#include <stdbool.h>
-
 #include "src/base/msec.h"
 
 /*

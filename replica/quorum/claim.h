@@ -1,7 +1,6 @@
 #ifndef ZAB_CLAIM_H
 #define ZAB_CLAIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/quorum/identity.h"

@@ -1,7 +1,6 @@
 #ifndef ZAB_HISTORY_H
 #define ZAB_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

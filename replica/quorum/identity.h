@@ -1,7 +1,6 @@
 #ifndef ZAB_IDENTITY_H
 #define ZAB_IDENTITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/quorum/standing.h"

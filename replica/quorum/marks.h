@@ -1,7 +1,6 @@
 #ifndef ZAB_MARKS_H
 #define ZAB_MARKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ZAB_MEMBERS_H
 #define ZAB_MEMBERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ZAB_PACKET_H
 #define ZAB_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

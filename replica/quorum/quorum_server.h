@@ -1,7 +1,6 @@
 #ifndef ZAB_QUORUM_SERVER_H
 #define ZAB_QUORUM_SERVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

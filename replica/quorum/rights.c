@@ -152,11 +152,11 @@ static const struct rights_words words[] = {
 	[RIGHTS_GROUP_FOREIGN] = {ENSEMBLE_FOREIGN, "With another history", "has another history"},
 };
 
-_Static_assert(sizeof(by_standing) / sizeof(by_standing[0]) == STANDING_COUNT,
-	       "each standing has a row");
-_Static_assert(sizeof(by_condition) / sizeof(by_condition[0]) == RIGHTS_CONDITION_COUNT,
-	       "each condition has a row");
-_Static_assert(sizeof(words) / sizeof(words[0]) == RIGHTS_GROUP_COUNT, "each group has its words");
+static_assert(sizeof(by_standing) / sizeof(by_standing[0]) == STANDING_COUNT,
+	      "each standing has a row");
+static_assert(sizeof(by_condition) / sizeof(by_condition[0]) == RIGHTS_CONDITION_COUNT,
+	      "each condition has a row");
+static_assert(sizeof(words) / sizeof(words[0]) == RIGHTS_GROUP_COUNT, "each group has its words");
 
 static void apply_row(struct rights *rights, const struct rights *row)
 {

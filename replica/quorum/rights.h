@@ -1,8 +1,6 @@
 #ifndef ZAB_RIGHTS_H
 #define ZAB_RIGHTS_H
 
-#include <stdbool.h>
-
 #include "replica/quorum/standing.h"
 #include "src/zk/ensemble.h"
 

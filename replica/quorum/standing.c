@@ -22,7 +22,7 @@ static const struct standing_traits traits[] = {
 			 .is_expendable = true},
 };
 
-_Static_assert(sizeof(traits) / sizeof(traits[0]) == STANDING_COUNT, "each standing has a row");
+static_assert(sizeof(traits) / sizeof(traits[0]) == STANDING_COUNT, "each standing has a row");
 
 bool standing_is_valid(int64_t value)
 {

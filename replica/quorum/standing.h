@@ -1,7 +1,6 @@
 #ifndef ZAB_STANDING_H
 #define ZAB_STANDING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

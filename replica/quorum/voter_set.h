@@ -1,7 +1,6 @@
 #ifndef ZAB_VOTER_SET_H
 #define ZAB_VOTER_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef SERVER_ANSWER_H
 #define SERVER_ANSWER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/tree/apply.h"

@@ -1,7 +1,6 @@
 #ifndef SERVER_BUCKET_H
 #define SERVER_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/msec.h"

@@ -1,7 +1,6 @@
 #ifndef SERVER_BUDGET_H
 #define SERVER_BUDGET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

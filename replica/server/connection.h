@@ -1,7 +1,6 @@
 #ifndef SERVER_CONNECTION_H
 #define SERVER_CONNECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/server/server.h"

@@ -15,7 +15,7 @@ struct recall_reply {
 	int32_t err;
 	uint32_t body_size;
 	bool lacks_stats;
-	_Alignas(zxid_t) uint8_t body[];
+	alignas(zxid_t) uint8_t body[];
 };
 
 /*
@@ -28,7 +28,7 @@ struct recall_batch {
 	size_t count;
 	size_t used;
 	size_t capacity;
-	_Alignas(struct recall_reply) uint8_t replies[];
+	alignas(struct recall_reply) uint8_t replies[];
 };
 
 struct recall_session {
@@ -67,7 +67,7 @@ static struct recall_session *add_session(struct recall_log *log, session_id_t i
 /* The bytes that a reply takes in a batch, with the padding that aligns the next one. */
 static size_t size_of(const struct recall_reply *reply)
 {
-	const size_t unit = _Alignof(struct recall_reply);
+	const size_t unit = alignof(struct recall_reply);
 
 	return sizeof(*reply) + (reply->body_size + unit - 1) / unit * unit;
 }

@@ -1,7 +1,6 @@
 #ifndef SERVER_RECALL_LOG_H
 #define SERVER_RECALL_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/tree/apply.h"

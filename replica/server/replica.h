@@ -1,7 +1,6 @@
 #ifndef SERVER_REPLICA_H
 #define SERVER_REPLICA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

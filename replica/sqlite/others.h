@@ -1,8 +1,6 @@
 #ifndef REPLICA_SQLITE_OTHERS_H
 #define REPLICA_SQLITE_OTHERS_H
 
-#include <stdbool.h>
-
 /*
  * Other programs at the store's files: shells, backup tools, zkfsd --log. What
  * the kernel tells of them, for messages and for files that nobody else may have.

@@ -2,7 +2,6 @@
 #define REPLICA_SQLITE_STORE_APPEND_H
 
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

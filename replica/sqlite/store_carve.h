@@ -1,7 +1,6 @@
 #ifndef REPLICA_SQLITE_STORE_CARVE_H
 #define REPLICA_SQLITE_STORE_CARVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/sqlite/store_wal.h"

@@ -30,7 +30,7 @@ struct probe {
 	int characteristics;
 	struct content database;
 	struct content wal;
-	_Alignas(8) uint8_t index[INDEX_SIZE];
+	alignas(8) uint8_t index[INDEX_SIZE];
 	/* of the WAL */
 	size_t written_size;
 	size_t synced_size;

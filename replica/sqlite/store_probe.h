@@ -1,8 +1,6 @@
 #ifndef REPLICA_SQLITE_STORE_PROBE_H
 #define REPLICA_SQLITE_STORE_PROBE_H
 
-#include <stdbool.h>
-
 /*
  * The store relies on more than SQLite promises about its WAL:
  *

@@ -38,7 +38,6 @@
 #include "replica/sqlite/store_wal.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,5 @@
 #include "replica/sqlite/store_writer.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "src/base/assert.h"

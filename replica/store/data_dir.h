@@ -1,7 +1,6 @@
 #ifndef REPLICA_STORE_DATA_DIR_H
 #define REPLICA_STORE_DATA_DIR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

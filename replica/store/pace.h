@@ -1,7 +1,6 @@
 #ifndef REPLICA_STORE_PACE_H
 #define REPLICA_STORE_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/store/store.h"

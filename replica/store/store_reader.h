@@ -1,7 +1,6 @@
 #ifndef REPLICA_STORE_STORE_READER_H
 #define REPLICA_STORE_STORE_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/store/store.h"

@@ -1,8 +1,6 @@
 #ifndef REPLICA_STORE_STORE_REPLACE_H
 #define REPLICA_STORE_STORE_REPLACE_H
 
-#include <stdbool.h>
-
 #include "replica/store/store.h"
 #include "replica/store/store_dir.h"
 

@@ -1,7 +1,6 @@
 #ifndef REPLICA_STORE_STORE_SEGMENT_H
 #define REPLICA_STORE_STORE_SEGMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/sqlite/store_db.h"

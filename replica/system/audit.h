@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_AUDIT_H
 #define REPLICA_IO_AUDIT_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 
 /*

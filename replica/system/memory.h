@@ -1,8 +1,6 @@
 #ifndef REPLICA_IO_MEMORY_H
 #define REPLICA_IO_MEMORY_H
 
-#include <stdbool.h>
-
 /* How a server gets its memory from the system. Nothing depends on it but speed. */
 
 /* Once, before the first store is opened. */

@@ -1,7 +1,6 @@
 #ifndef REPLICA_IO_ROOM_H
 #define REPLICA_IO_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

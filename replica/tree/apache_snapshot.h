@@ -1,7 +1,6 @@
 #ifndef TREE_APACHE_SNAPSHOT_H
 #define TREE_APACHE_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

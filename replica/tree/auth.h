@@ -1,7 +1,6 @@
 #ifndef TREE_AUTH_H
 #define TREE_AUTH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

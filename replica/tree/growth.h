@@ -1,7 +1,6 @@
 #ifndef TREE_GROWTH_H
 #define TREE_GROWTH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef TREE_OVERLAY_H
 #define TREE_OVERLAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/tree/growth.h"

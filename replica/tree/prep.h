@@ -1,7 +1,6 @@
 #ifndef TREE_PREP_H
 #define TREE_PREP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/tree/auth.h"

@@ -1,7 +1,6 @@
 #ifndef TREE_QUOTA_H
 #define TREE_QUOTA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/tree/tree.h"

@@ -1,7 +1,6 @@
 #ifndef TREE_REPLAY_H
 #define TREE_REPLAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "replica/tree/apply.h"

@@ -1,7 +1,6 @@
 #ifndef TREE_REQUEST_H
 #define TREE_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

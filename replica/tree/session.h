@@ -1,7 +1,6 @@
 #ifndef TREE_SESSION_H
 #define TREE_SESSION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

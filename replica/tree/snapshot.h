@@ -1,7 +1,6 @@
 #ifndef TREE_SNAPSHOT_H
 #define TREE_SNAPSHOT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef TREE_TREE_H
 #define TREE_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

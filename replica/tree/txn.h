@@ -1,7 +1,6 @@
 #ifndef TREE_TXN_H
 #define TREE_TXN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

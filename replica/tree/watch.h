@@ -1,7 +1,6 @@
 #ifndef TREE_WATCH_H
 #define TREE_WATCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,8 +1,6 @@
 #ifndef TREE_X500_H
 #define TREE_X500_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 
 /*

@@ -23,8 +23,8 @@
 enum { DIGESTED_STAT_SIZE = 60 };
 
 /* A million znodes are as many megabytes as this is bytes. */
-_Static_assert(offsetof(struct znode, name) <= 78, "a znode has grown");
-_Static_assert(ZNODE_INLINE_SIZE_MAX < 1 << 9, "room has nine bits");
+static_assert(offsetof(struct znode, name) <= 78, "a znode has grown");
+static_assert(ZNODE_INLINE_SIZE_MAX < 1 << 9, "room has nine bits");
 
 enum znode_kind znode_kind_of(session_id_t ephemeral_owner, bool extended_types)
 {

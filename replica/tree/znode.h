@@ -1,7 +1,6 @@
 #ifndef TREE_ZNODE_H
 #define TREE_ZNODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/tree/acl_cache.h"

@@ -1,7 +1,6 @@
 #ifndef TREE_ZNODE_INDEX_H
 #define TREE_ZNODE_INDEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

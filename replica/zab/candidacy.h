@@ -1,7 +1,6 @@
 #ifndef ZAB_CANDIDACY_H
 #define ZAB_CANDIDACY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/quorum/notification.h"

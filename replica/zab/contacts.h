@@ -1,7 +1,6 @@
 #ifndef ZAB_CONTACTS_H
 #define ZAB_CONTACTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

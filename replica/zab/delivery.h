@@ -1,8 +1,6 @@
 #ifndef ZAB_DELIVERY_H
 #define ZAB_DELIVERY_H
 
-#include <stdbool.h>
-
 #include "src/base/msec.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef ZAB_DESTINATION_H
 #define ZAB_DESTINATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/quorum/packet.h"

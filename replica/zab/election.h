@@ -1,7 +1,6 @@
 #ifndef ZAB_ELECTION_H
 #define ZAB_ELECTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ZAB_ELECTION_VOTES_H
 #define ZAB_ELECTION_VOTES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/zab/election.h"

@@ -1,8 +1,6 @@
 #ifndef ZAB_SLOW_DISK_H
 #define ZAB_SLOW_DISK_H
 
-#include <stdbool.h>
-
 #include "src/base/msec.h"
 
 /*

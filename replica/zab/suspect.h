@@ -1,8 +1,6 @@
 #ifndef ZAB_SUSPECT_H
 #define ZAB_SUSPECT_H
 
-#include <stdbool.h>
-
 #include "src/zk/zxid.h"
 
 /*

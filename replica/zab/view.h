@@ -1,8 +1,6 @@
 #ifndef ZAB_VIEW_H
 #define ZAB_VIEW_H
 
-#include <stdbool.h>
-
 #include "src/zk/ensemble.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef ZAB_ZAB_H
 #define ZAB_ZAB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

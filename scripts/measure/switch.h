@@ -8,7 +8,6 @@
  *	CONDITION_LOG=PATH         lists the switches that would have changed a value in this run.
  */
 #include <errno.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-# For Fedora, and for RHEL 9 and later with CRB and EPEL. From the archive of make dist:
+# For Fedora, and for RHEL 10 and later with CRB and EPEL. From the archive of make dist:
 #
 #	dnf builddep scripts/rpm/zkfs.spec && rpmbuild -tb zkfs-VERSION.tar.xz
 Name:           zkfs
@@ -8,7 +8,7 @@ Summary:        ZooKeeper-compatible coordination service, as a mounted director
 License:        MIT
 Source0:        zkfs-%{version}.tar.xz
 
-BuildRequires:  gcc make systemd-rpm-macros
+BuildRequires:  gcc >= 14 make systemd-rpm-macros
 BuildRequires:  cyrus-sasl-devel krb5-devel libdeflate-devel libedit-devel snappy-devel zlib-devel
 BuildRequires:  fuse3-devel >= 3.10
 BuildRequires:  libmicrohttpd-devel >= 0.9.72

@@ -9,6 +9,6 @@
  */
 #define ASSERT(fact) ((fact) ? (void)0 : assert_failed(#fact, __FILE__, __LINE__, __func__))
 
-_Noreturn void assert_failed(const char *fact, const char *file, int line, const char *function);
+[[noreturn]] void assert_failed(const char *fact, const char *file, int line, const char *function);
 
 #endif

@@ -2,7 +2,6 @@
 #define BASE_DISK_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

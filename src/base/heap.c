@@ -1,6 +1,5 @@
 #include "src/base/heap.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "src/base/assert.h"

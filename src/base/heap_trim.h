@@ -1,7 +1,6 @@
 #ifndef BASE_HEAP_TRIM_H
 #define BASE_HEAP_TRIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/msec.h"

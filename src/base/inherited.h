@@ -1,7 +1,6 @@
 #ifndef BASE_INHERITED_H
 #define BASE_INHERITED_H
 
-#include <stdbool.h>
 #include <sys/resource.h>
 
 #include "src/base/error.h"

@@ -1,8 +1,6 @@
 #ifndef BASE_LOG_H
 #define BASE_LOG_H
 
-#include <stdbool.h>
-
 /*
  * Log lines for operators: time, level, area, one sentence. Libraries don't
  * log; programs and their drivers do, once, at the boundary where an error

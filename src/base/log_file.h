@@ -1,8 +1,6 @@
 #ifndef BASE_LOG_FILE_H
 #define BASE_LOG_FILE_H
 
-#include <stdbool.h>
-
 /*
  * A log file, for a program in the background. It may take the place of stderr: then what the
  * C library or a failed assertion says of the program's end is kept there, too.

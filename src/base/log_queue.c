@@ -1,7 +1,6 @@
 #include "src/base/log_queue.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 #ifndef BASE_MOUNT_TABLE_H
 #define BASE_MOUNT_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -1,8 +1,6 @@
 #ifndef BASE_NEEDS_H
 #define BASE_NEEDS_H
 
-#include <stdbool.h>
-
 #include "src/base/error.h"
 
 /*

@@ -1,5 +1,7 @@
 #include "src/base/number.h"
 
+#include <stdckdint.h>
+
 #include "src/base/text.h"
 
 /* Skip the "0x" of a hexadecimal number. */
@@ -35,8 +37,8 @@ bool number_parse_bytes(struct bytes bytes, unsigned syntax, int64_t min, int64_
 	for (; at < size; at++) {
 		int digit = text_hex_digit(text[at]);
 
-		if (digit < 0 || digit >= base || __builtin_mul_overflow(number, base, &number) ||
-		    __builtin_add_overflow(number, sign * digit, &number))
+		if (digit < 0 || digit >= base || ckd_mul(&number, number, base) ||
+		    ckd_add(&number, number, sign * digit))
 			return false;
 	}
 	if (number < min || number > max)

@@ -1,7 +1,6 @@
 #ifndef BASE_NUMBER_H
 #define BASE_NUMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

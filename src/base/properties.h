@@ -1,7 +1,6 @@
 #ifndef BASE_PROPERTIES_H
 #define BASE_PROPERTIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

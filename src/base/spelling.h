@@ -1,7 +1,6 @@
 #ifndef BASE_SPELLING_H
 #define BASE_SPELLING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Finds the name that a misspelled one stands for. A guess begins as {0}. */

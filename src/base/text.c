@@ -1,6 +1,5 @@
 #include "src/base/text.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "src/base/utf8.h"

@@ -1,6 +1,5 @@
 #include "src/base/utf8.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The range of the second byte behind this first one; none that can be begun has a second from 0.

@@ -1,7 +1,6 @@
 #ifndef CLI_ARGUMENTS_H
 #define CLI_ARGUMENTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/error.h"

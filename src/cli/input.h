@@ -1,8 +1,6 @@
 #ifndef CLI_INPUT_H
 #define CLI_INPUT_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/io/loop.h"
 

@@ -1,8 +1,6 @@
 #ifndef CLI_SESSION_H
 #define CLI_SESSION_H
 
-#include <stdbool.h>
-
 #include "src/cli/show.h"
 #include "src/client/client.h"
 #include "src/zk/client_servers.h"

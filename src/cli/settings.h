@@ -1,8 +1,6 @@
 #ifndef CLI_SETTINGS_H
 #define CLI_SETTINGS_H
 
-#include <stdbool.h>
-
 #include "src/base/error.h"
 #include "src/base/msec.h"
 

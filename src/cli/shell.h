@@ -1,8 +1,6 @@
 #ifndef CLI_SHELL_H
 #define CLI_SHELL_H
 
-#include <stdbool.h>
-
 #include "src/cli/profile.h"
 #include "src/cli/session.h"
 #include "src/cli/settings.h"

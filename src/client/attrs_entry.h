@@ -1,7 +1,6 @@
 #ifndef CLIENT_ATTRS_ENTRY_H
 #define CLIENT_ATTRS_ENTRY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <time.h>

@@ -1,7 +1,6 @@
 #ifndef CLIENT_AUTH_FILE_H
 #define CLIENT_AUTH_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/error.h"

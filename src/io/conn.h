@@ -1,7 +1,6 @@
 #ifndef IO_CONN_H
 #define IO_CONN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef IO_LOOP_H
 #define IO_LOOP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <uv.h>

@@ -1,7 +1,6 @@
 #ifndef IO_PEER_USER_H
 #define IO_PEER_USER_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

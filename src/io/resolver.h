@@ -1,8 +1,6 @@
 #ifndef IO_RESOLVER_H
 #define IO_RESOLVER_H
 
-#include <stdbool.h>
-
 #include "src/base/list.h"
 #include "src/base/msec.h"
 #include "src/io/address.h"

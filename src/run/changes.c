@@ -78,7 +78,7 @@ static bool take_event(struct changes *changes, const struct inotify_event *even
 
 static bool take_events(struct changes *changes)
 {
-	_Alignas(struct inotify_event) char events[16384];
+	alignas(struct inotify_event) char events[16384];
 	bool matters = false;
 
 	for (ssize_t size; (size = read(changes->inotify_fd, events, sizeof(events))) > 0;) {

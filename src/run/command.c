@@ -39,7 +39,8 @@ static bool must_enter_again(const struct command *command)
 	       proc_is_unmounted(mount_id);
 }
 
-static _Noreturn void exec_command(const struct command *command, pid_t parent, const int gate[2])
+[[noreturn]] static void exec_command(const struct command *command, pid_t parent,
+				      const int gate[2])
 {
 	char **words = command->options->command;
 	const char *workdir = command->options->workdir;

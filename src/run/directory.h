@@ -1,7 +1,6 @@
 #ifndef RUN_DIRECTORY_H
 #define RUN_DIRECTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

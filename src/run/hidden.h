@@ -1,7 +1,6 @@
 #ifndef RUN_HIDDEN_H
 #define RUN_HIDDEN_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

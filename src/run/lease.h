@@ -1,8 +1,6 @@
 #ifndef RUN_LEASE_H
 #define RUN_LEASE_H
 
-#include <stdbool.h>
-
 #include "src/base/msec.h"
 
 /*

@@ -83,7 +83,7 @@ static const struct option long_options[] = {
 	{0},
 };
 
-static _Noreturn void print_and_exit(const char *text)
+[[noreturn]] static void print_and_exit(const char *text)
 {
 	if (fputs(text, stdout) < 0 || fflush(stdout) != 0)
 		err(RUN_EXIT_SYSTEM, "standard output");

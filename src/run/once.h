@@ -1,8 +1,6 @@
 #ifndef RUN_ONCE_H
 #define RUN_ONCE_H
 
-#include <stdbool.h>
-
 /*
  * The key of --once is the value of the lock file. White space at the end of either is ignored.
  * Both calls take the descriptor that holds the lock, so a lost lock makes them fail. They return 0

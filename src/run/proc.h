@@ -1,7 +1,6 @@
 #ifndef RUN_PROC_H
 #define RUN_PROC_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Questions to /proc. They are answered even if a mount is dead or hangs. */

@@ -150,7 +150,7 @@ static void report_status(const struct reaper *reaper)
 }
 
 /* The exit releases the lock too, but does not wait until other machines see that. */
-static _Noreturn void release_and_exit(const struct reaper *reaper)
+[[noreturn]] static void release_and_exit(const struct reaper *reaper)
 {
 	if (reaper->lock_fd >= 0 && flock(reaper->lock_fd, LOCK_UN) == 0 &&
 	    reaper->options->is_verbose && !reaper->job.is_in_danger)

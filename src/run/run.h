@@ -1,7 +1,6 @@
 #ifndef RUN_RUN_H
 #define RUN_RUN_H
 
-#include <stdbool.h>
 #include <sysexits.h>
 
 #include "src/base/msec.h"

@@ -2,7 +2,6 @@
 #define RUN_SIGNALS_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 /* The kinds of signals that zkrun tells apart; see signal(7). */
 

@@ -1,7 +1,6 @@
 #include "src/run/witness.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
@@ -47,7 +46,7 @@ static void answer(int fd, int signal_fd)
 	(void)send(fd, &testimony, sizeof(testimony), MSG_NOSIGNAL); /* the parent may be gone */
 }
 
-static _Noreturn void observe(int fd, int signal_fd)
+[[noreturn]] static void observe(int fd, int signal_fd)
 {
 	static const struct testimony call;
 	struct pollfd fds[] = {{fd, POLLIN, 0}, {signal_fd, POLLIN, 0}};

@@ -1,8 +1,6 @@
 #ifndef SASL_EXCHANGE_H
 #define SASL_EXCHANGE_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/sasl/login.h"
 

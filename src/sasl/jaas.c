@@ -10,7 +10,6 @@
 #include "src/sasl/jaas.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

@@ -1,7 +1,6 @@
 #ifndef SASL_JAAS_H
 #define SASL_JAAS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/error.h"

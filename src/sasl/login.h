@@ -1,8 +1,6 @@
 #ifndef SASL_LOGIN_H
 #define SASL_LOGIN_H
 
-#include <stdbool.h>
-
 #include "src/base/error.h"
 #include "src/base/needs.h"
 #include "src/sasl/jaas.h"

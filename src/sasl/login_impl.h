@@ -3,7 +3,6 @@
 
 #include <gssapi/gssapi.h>
 #include <sasl/sasl.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/error.h"

@@ -1,8 +1,6 @@
 #ifndef SASL_PRINCIPAL_H
 #define SASL_PRINCIPAL_H
 
-#include <stdbool.h>
-
 /*
  * Names of Kerberos, service[/host][@REALM], and what an ACL of scheme sasl calls their owner
  * (SaslServerCallbackHandler, KerberosName).

@@ -2,7 +2,6 @@
 #define TLS_CONTEXT_H
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

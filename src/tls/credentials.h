@@ -3,7 +3,6 @@
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 #include "src/base/error.h"
 

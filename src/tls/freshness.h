@@ -1,7 +1,6 @@
 #ifndef TLS_FRESHNESS_H
 #define TLS_FRESHNESS_H
 
-#include <stdbool.h>
 #include <time.h>
 
 /*

@@ -1,8 +1,6 @@
 #ifndef TLS_JKS_H
 #define TLS_JKS_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 #include "src/base/error.h"
 #include "src/tls/credentials.h"

@@ -2,7 +2,6 @@
 #define TLS_NAME_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 /* Whom a certificate is about. */
 

@@ -2,7 +2,6 @@
 #define TLS_RESPONDERS_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 #include <time.h>
 
 /*

@@ -1,7 +1,6 @@
 #include "src/tls/revocation.h"
 
 #include <openssl/x509v3.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

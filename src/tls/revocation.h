@@ -2,7 +2,6 @@
 #define TLS_REVOCATION_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 #include <time.h>
 
 #include "src/tls/responders.h"

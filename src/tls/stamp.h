@@ -1,7 +1,6 @@
 #ifndef TLS_STAMP_H
 #define TLS_STAMP_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <time.h>
 

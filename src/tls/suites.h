@@ -2,7 +2,6 @@
 #define TLS_SUITES_H
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 
 #include "src/base/error.h"
 

@@ -1,7 +1,6 @@
 #ifndef TLS_TLS_H
 #define TLS_TLS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "src/base/buf.h"

@@ -1,7 +1,6 @@
 #ifndef ZK_ACL_H
 #define ZK_ACL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

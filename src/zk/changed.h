@@ -1,7 +1,6 @@
 #ifndef ZK_CHANGED_H
 #define ZK_CHANGED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

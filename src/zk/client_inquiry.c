@@ -18,7 +18,7 @@
 #include "src/zk/opcode.h"
 #include "src/zk/recall.h"
 
-_Static_assert(ZK_RECALL_COUNT >= 2 * ZK_CLIENT_FLIGHT_MAX, "servers recall all that is in flight");
+static_assert(ZK_RECALL_COUNT >= 2 * ZK_CLIENT_FLIGHT_MAX, "servers recall all that is in flight");
 
 static bool is_open(const struct zk_client *client, const struct call *call)
 {

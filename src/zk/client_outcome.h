@@ -1,7 +1,6 @@
 #ifndef ZK_CLIENT_OUTCOME_H
 #define ZK_CLIENT_OUTCOME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

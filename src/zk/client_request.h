@@ -1,7 +1,6 @@
 #ifndef ZK_CLIENT_REQUEST_H
 #define ZK_CLIENT_REQUEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #include "src/zk/client_servers.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 #ifndef ZK_CLIENT_SERVERS_H
 #define ZK_CLIENT_SERVERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

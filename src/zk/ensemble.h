@@ -1,7 +1,6 @@
 #ifndef ZK_ENSEMBLE_H
 #define ZK_ENSEMBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

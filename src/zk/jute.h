@@ -2,7 +2,6 @@
 #define ZK_JUTE_H
 
 #include <errno.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef ZK_KEEPER_H
 #define ZK_KEEPER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/zk/record.h"

@@ -1,7 +1,6 @@
 #ifndef ZK_OPCODE_H
 #define ZK_OPCODE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/zk/keeper.h"

@@ -1,7 +1,6 @@
 #ifndef ZK_PAST_H
 #define ZK_PAST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,8 +1,6 @@
 #ifndef ZK_PATH_H
 #define ZK_PATH_H
 
-#include <stdbool.h>
-
 #include "src/base/bytes.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef ZK_QUOTA_TEXT_H
 #define ZK_QUOTA_TEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

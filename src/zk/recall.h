@@ -1,7 +1,6 @@
 #ifndef ZK_RECALL_H
 #define ZK_RECALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

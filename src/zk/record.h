@@ -1,7 +1,6 @@
 #ifndef ZK_RECORD_H
 #define ZK_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,7 +1,6 @@
 #ifndef ZK_RENAME_MARKER_H
 #define ZK_RENAME_MARKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/bytes.h"

@@ -1,7 +1,6 @@
 #ifndef ZK_UNREPORTED_H
 #define ZK_UNREPORTED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/zk/client_request.h"

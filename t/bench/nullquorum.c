@@ -19,7 +19,6 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/tcp.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +49,7 @@ struct quorum {
 	int logs[FAR + 1]; /* by role; -1: it writes none */
 };
 
-static _Alignas(BLOCK_SIZE) char block[BLOCK_SIZE];
+static alignas(BLOCK_SIZE) char block[BLOCK_SIZE];
 
 /* ---- connections and logs ---- */
 

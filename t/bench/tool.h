@@ -9,7 +9,7 @@
 /* What the programs share that put a load on servers. */
 
 /* Ends the program with a sentence. */
-_Noreturn void die(const char *what);
+[[noreturn]] void die(const char *what);
 
 /* Microseconds of a clock that nobody sets. */
 uint64_t clock_us(void);

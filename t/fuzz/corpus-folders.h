@@ -1,8 +1,6 @@
 #ifndef T_FUZZ_CORPUS_FOLDERS_H
 #define T_FUZZ_CORPUS_FOLDERS_H
 
-#include <stdbool.h>
-
 #include "src/base/buf.h"
 
 /* Write the first input with that number; false if there is none. */

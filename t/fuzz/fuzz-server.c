@@ -1,6 +1,5 @@
 #include "t/fuzz/fuzz.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

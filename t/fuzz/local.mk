@@ -1,5 +1,5 @@
 # Fuzzers. In make check each is a test that runs over the corpus; configured
-# with --enable-fuzzers CC=clang they are libFuzzer's, which make check builds,
+# with --enable-fuzzers CC=clang-22 they are libFuzzer's, which make check builds,
 # with the corpus, and does not run:
 #
 #	make check TESTS= && t/fuzz/fuzz-txn t/fuzz/corpus/txn

@@ -1,8 +1,6 @@
 #ifndef T_FUZZ_SCRATCH_SERVER_H
 #define T_FUZZ_SCRATCH_SERVER_H
 
-#include <stdbool.h>
-
 #include "replica/config/configuration.h"
 #include "src/base/bytes.h"
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Files as Apache's server writes them, for what one that runs leaves only by chance.
 
 usage: apache-data.py snapshot DIR ZXID PATH...     DIR/version-2/snapshot.ZXID with these znodes

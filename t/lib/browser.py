@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Python from stdin with a headless Chromium, driven as its developer tools do it.
 
 browser.py URL [ARG...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Runs a workload in ClickHouse (the package chdb or chdb-core), and prints its results.
 
 Run it in an empty directory, in a network namespace that has only loopback. ClickHouse prefers

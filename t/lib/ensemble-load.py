@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Writes to an ensemble while its servers die, and proves what must hold of them.
 
 ensemble-load.py load SECONDS SESSIONS STATE HOST:PORT...

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Clients that write while the leader changes, and report all that they notice of it.
 
     failover.py ADDRESS...

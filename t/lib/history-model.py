@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The model of history: what a client saw of a small tree after each of its random writes.
 
 history-model.py plan SEED COUNT        prints COUNT faults, each kind among them

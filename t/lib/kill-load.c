@@ -22,7 +22,6 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -48,7 +47,7 @@ enum {
 	VALUES_PROVED = 3000,
 };
 
-_Noreturn static void die(const char *what, long long number)
+[[noreturn]] static void die(const char *what, long long number)
 {
 	fprintf(stderr, "kill-load: %s: %lld\n", what, number);
 	exit(1);

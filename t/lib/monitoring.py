@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Asks a Prometheus, or any HTTP server, on this machine.
 
 monitoring.py get PORT PATH            prints the body

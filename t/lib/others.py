@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Uses a server's databases as shells, backup tools and cron lines do, by ordinary SQLite calls.
 
 others.py hold DATABASE STATEMENT

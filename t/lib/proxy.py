@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """TCP proxies between loopback ports.
 
 proxy.py PORT TARGET_PORT: forwards everything. If it is killed, its connections end; if it is

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Replaces a page, a program and a script by mv, while another mount serves and runs them.
 
 replacing.py WRITING_MOUNT READING_MOUNT PORT ROUNDS [ACL...]

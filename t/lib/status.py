@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares what members say of their ensemble with the truth.
 
 status.py ZKCLI MEMBERS GRADE TOLERATED STATE...

@@ -41,7 +41,9 @@ export ZKFS_CHECK=1
 export ZKCLI_CONFIG='' ZKCLI_AUTH=''
 : "${srcdir:=$(cd "$(dirname "$0")/.." && pwd)}"
 : "${builddir:=$PWD}"
-: "${PYTHON:=/usr/bin/python3}"
+# scripts/python makes this environment, which has kazoo.
+PATH=$srcdir/build/python/bin:$PATH
+: "${PYTHON:=$(command -v python3)}"
 export srcdir builddir PYTHON
 # The source tree may be read-only, and must stay clean.
 export PYTHONDONTWRITEBYTECODE=1
@@ -389,7 +391,7 @@ test_with_recent_apache () {
 }
 
 prereq_KAZOO () {
-	"$PYTHON" -c 'import kazoo' 2>/dev/null || { echo "no kazoo for $PYTHON"; return 1; }
+	"$PYTHON" -c 'import kazoo' 2>/dev/null || { echo "no kazoo; run scripts/python"; return 1; }
 }
 
 prereq_INOTIFYWAIT () { needs_program inotifywait; }

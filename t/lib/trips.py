@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A TCP proxy that counts the serial round trips of a ZooKeeper client, or delays them.
 
 trips.py PORT TARGET_PORT DIR [DELAY_MS]: forwards 127.0.0.1:PORT.

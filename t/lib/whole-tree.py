@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a server must still have after its data went somewhere else.
 
 usage: whole-tree.py make HOST:PORT COUNT     znodes of every kind, and about COUNT plain ones

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A ZooKeeper client for the shell tests that shares no code with zkfs.
 
 zk.py HOST:PORT[,...] COMMAND [ARG...]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """zk_run.py HOST:PORT [ARG...]: runs Python from standard input with a session of kazoo.
 
 The code has these names: zk (connected), args, wait_for, create_container(PATH) and

@@ -96,6 +96,7 @@ def take_ports(shares):
 def run_seeds(seeds, ports):
     """Runs as many seeds at once as there are ports for."""
     job_count = len(ports) // PORT_COUNT
+    multiprocessing.set_start_method("fork")
     shares = multiprocessing.Queue()
     for job in range(job_count):
         shares.put(ports[job * PORT_COUNT:][:PORT_COUNT])

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """The generated test of the whole product; see README in this folder. It needs root."""
 import argparse
 import ast

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What zkfs(8) promises of one directory, and whether a history keeps it.
 
 A history is right if its calls can be put in one order that agrees with the clock, in which each

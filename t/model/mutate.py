@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Checks that the generated test catches the bugs of mutations.py.
 
     mutate.py list          prints their names, and fails if one no longer applies to the source

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """Three mounts work in one directory at once, each through a relay that loses frames.
 
 play.py ZKFS SEED ROUNDS UNKNOWN PORT...: mounts the servers on these loopback ports below the

@@ -1,4 +1,4 @@
-#!/usr/bin/python3 -B
+#!/usr/bin/env -S python3 -B
 """A relay between one client and its servers that loses the frames it is told to lose.
 
 A fault hits one request, and then breaks that connection:

@@ -19,7 +19,7 @@ struct arguments {
 	bool prints_hash;
 };
 
-static _Noreturn void usage(const struct sim_kind *kind)
+[[noreturn]] static void usage(const struct sim_kind *kind)
 {
 	fprintf(stderr,
 		"usage: %s [--seed N] [--seeds N] [--mutation NAME] "
@@ -71,7 +71,7 @@ static int parse_name(const struct sim_kind *kind, const char *(*name_of)(int), 
 	usage(kind);
 }
 
-static _Noreturn void list_mutations(const struct sim_kind *kind)
+[[noreturn]] static void list_mutations(const struct sim_kind *kind)
 {
 	const char *name;
 

@@ -1,7 +1,6 @@
 #ifndef T_SIM_CHECK_STRICT_H
 #define T_SIM_CHECK_STRICT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/quorum/packet.h"

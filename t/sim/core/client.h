@@ -1,7 +1,6 @@
 #ifndef T_SIM_CORE_CLIENT_H
 #define T_SIM_CORE_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "t/sim/core/server.h"

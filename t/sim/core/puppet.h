@@ -1,7 +1,6 @@
 #ifndef T_SIM_CORE_PUPPET_H
 #define T_SIM_CORE_PUPPET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/zk/zxid.h"

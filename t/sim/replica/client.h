@@ -1,7 +1,6 @@
 #ifndef T_SIM_REPLICA_CLIENT_H
 #define T_SIM_REPLICA_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

@@ -1,7 +1,6 @@
 #ifndef T_SIM_SCENARIO_LIFE_H
 #define T_SIM_SCENARIO_LIFE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "t/sim/world/ensemble.h"

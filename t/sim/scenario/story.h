@@ -1,8 +1,6 @@
 #ifndef T_SIM_SCENARIO_STORY_H
 #define T_SIM_SCENARIO_STORY_H
 
-#include <stdbool.h>
-
 #include "t/sim/world/ensemble.h"
 
 /*

@@ -1,7 +1,6 @@
 #ifndef T_SIM_CRASH_VFS_H
 #define T_SIM_CRASH_VFS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -1,7 +1,6 @@
 #ifndef T_SIM_STORE_RIG_H
 #define T_SIM_STORE_RIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/store/store.h"

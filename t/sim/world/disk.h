@@ -1,7 +1,6 @@
 #ifndef T_SIM_WORLD_DISK_H
 #define T_SIM_WORLD_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef T_SIM_WORLD_FAULTS_H
 #define T_SIM_WORLD_FAULTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "t/sim/world/ensemble.h"

@@ -1,7 +1,6 @@
 #ifndef T_SIM_WORLD_HOST_H
 #define T_SIM_WORLD_HOST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/zab/zab.h"

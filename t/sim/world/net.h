@@ -1,7 +1,6 @@
 #ifndef T_SIM_WORLD_NET_H
 #define T_SIM_WORLD_NET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/blob.h"

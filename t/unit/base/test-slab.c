@@ -31,7 +31,7 @@ static void try_size(size_t size)
 			items[i] = NULL;
 		} else {
 			items[i] = slabs_zalloc(&slabs);
-			assert_int_equal((uintptr_t)items[i] % _Alignof(uint64_t), 0);
+			assert_int_equal((uintptr_t)items[i] % alignof(uint64_t), 0);
 			assert_filled(items[i], size, 0);
 			memset(items[i], i + 1, size);
 		}

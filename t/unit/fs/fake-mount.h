@@ -1,8 +1,6 @@
 #ifndef T_UNIT_FAKE_MOUNT_H
 #define T_UNIT_FAKE_MOUNT_H
 
-#include <stdbool.h>
-
 #include "fs/core/fs.h"
 
 /*

@@ -1,7 +1,6 @@
 #include "t/unit/lib/cmocka.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>

@@ -1,7 +1,6 @@
 #ifndef T_UNIT_ROUNDTRIP_H
 #define T_UNIT_ROUNDTRIP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "src/base/buf.h"

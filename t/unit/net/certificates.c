@@ -183,6 +183,8 @@ static void remove_files(const struct certificates *certificates)
 	DIR *dir = opendir(certificates->dir);
 	const struct dirent *entry;
 
+	if (!dir)
+		return;
 	while ((entry = readdir(dir))) {
 		char *path = certificates_path(certificates, entry->d_name);
 

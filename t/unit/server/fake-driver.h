@@ -1,7 +1,6 @@
 #ifndef T_UNIT_FAKE_DRIVER_H
 #define T_UNIT_FAKE_DRIVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "replica/server/replica.h"

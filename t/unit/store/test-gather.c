@@ -1,8 +1,6 @@
 /* Clients that wait for a commit share the next one, and nobody waits long for who doesn't come. */
 #include "replica/store/gather.h"
 
-#include <stdbool.h>
-
 #include "t/unit/lib/cmocka.h"
 
 enum { CLIENTS_MAX = 256, COMMIT_US = 250, RUN_US = 2000000 };

@@ -61,11 +61,10 @@ static void note(enum event event, const char *path)
 int __real_stat(const char *path, struct stat *status);
 int __wrap_stat(const char *path, struct stat *status);
 int __wrap_statvfs(const char *path, struct statvfs *disk);
-__typeof__(store_db_open_in_passing) __real_store_db_open_in_passing,
-	__wrap_store_db_open_in_passing;
-__typeof__(store_live_begin_guard) __real_store_live_begin_guard, __wrap_store_live_begin_guard;
-__typeof__(store_scrub_rest) __wrap_store_scrub_rest;
-__typeof__(store_scrub_pause) __wrap_store_scrub_pause;
+typeof(store_db_open_in_passing) __real_store_db_open_in_passing, __wrap_store_db_open_in_passing;
+typeof(store_live_begin_guard) __real_store_live_begin_guard, __wrap_store_live_begin_guard;
+typeof(store_scrub_rest) __wrap_store_scrub_rest;
+typeof(store_scrub_pause) __wrap_store_scrub_pause;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_stat(const char *path, struct stat *status)

@@ -35,10 +35,10 @@ static struct world {
 /* ---- time and the thread ---- */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names. */
-__typeof__(clock_gettime) __wrap_clock_gettime;
-__typeof__(pthread_cond_timedwait) __wrap_pthread_cond_timedwait;
-__typeof__(pthread_create) __real_pthread_create, __wrap_pthread_create;
-__typeof__(pthread_join) __real_pthread_join, __wrap_pthread_join;
+typeof(clock_gettime) __wrap_clock_gettime;
+typeof(pthread_cond_timedwait) __wrap_pthread_cond_timedwait;
+typeof(pthread_create) __real_pthread_create, __wrap_pthread_create;
+typeof(pthread_join) __real_pthread_join, __wrap_pthread_join;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_clock_gettime(clockid_t clock, struct timespec *ret_time)
@@ -93,9 +93,9 @@ static void elapse(msec_t time_ms)
 /* ---- the passes and the log ---- */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names. */
-__typeof__(store_scrub_pass) __wrap_store_scrub_pass;
-__typeof__(store_scrub_check_names) __wrap_store_scrub_check_names;
-__typeof__(log_say) __wrap_log_say;
+typeof(store_scrub_pass) __wrap_store_scrub_pass;
+typeof(store_scrub_check_names) __wrap_store_scrub_check_names;
+typeof(log_say) __wrap_log_say;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 int __wrap_store_scrub_pass(struct store *store, struct error *ret_error)

@@ -30,7 +30,7 @@ static bool is_unreadable(int fd)
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker defines these names. */
-__typeof__(read) __real_read, __wrap_read;
+typeof(read) __real_read, __wrap_read;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
 /* What a caller must not look at is misleading: errno after a success, and the unread bytes. */
@@ -82,7 +82,7 @@ static int cleared_failure(void *output, size_t size, struct error *why)
 }
 
 #define STEP(name, parameters, arguments, result_of_failure)                                       \
-	__typeof__(name) __real_##name, __wrap_##name;                                             \
+	typeof(name) __real_##name, __wrap_##name;                                                 \
 	int __wrap_##name parameters                                                               \
 	{                                                                                          \
 		return end_step(begin_step(#name) ? __real_##name arguments                        \

@@ -1,8 +1,6 @@
 #ifndef T_UNIT_STORE_TRIAGE_FAULTS_H
 #define T_UNIT_STORE_TRIAGE_FAULTS_H
 
-#include <stdbool.h>
-
 /*
  * The link of test-store-triage wraps read(2) and the steps of a triage, which are the calls to
  * other modules that can fail. Calls within a step do not count. A step fails with -EMFILE.

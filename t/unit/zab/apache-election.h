@@ -1,7 +1,6 @@
 #ifndef T_UNIT_APACHE_ELECTION_H
 #define T_UNIT_APACHE_ELECTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 /* Which parts of the heap the system is asked huge pages for. */
 #include "replica/system/memory.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
