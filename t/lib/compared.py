@@ -495,7 +495,8 @@ TABLE = {
         Row("kill %1 for a suspended job",
             # Bash may notice the end of a job that it has continued only at a later prompt.
             dialogue("{worker}", SUSPEND, ("kill %1\n", "", has_ended),
-                     ("wait %1; jobs; echo jobs left: $(jobs | wc -l)\n", "jobs left: 0")),
+                     ("while jobs %1; do sleep 0.1; done; echo jobs left: $(jobs | wc -l)\n",
+                      "jobs left: 0")),
             "works", tini=GROUP),
         Row("a read in the background",
             dialogue("{reader} &", ("", "Stopped", SUSPENDED), RESUME, TYPE),
