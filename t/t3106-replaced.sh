@@ -10,7 +10,7 @@ events='-e create -e modify -e close_write -e delete -e moved_to -e moved_from -
 story () {
 	cat - >story.py &&
 	cat - story.py <<-\EOF | zk run "$1"
-	import errno, fcntl, mmap, os, pathlib, subprocess
+	import ctypes, errno, fcntl, mmap, os, pathlib, subprocess
 	here = args[0]
 	name = here + "-" + str(os.getpid())
 	path = here + "/" + name
@@ -26,7 +26,7 @@ story () {
 	    os.rename("m1/new", "m1/" + name)
 	    sync()
 	def sent(handle, offset=0, size=1 << 20):
-	    out = os.memfd_create("out")
+	    out = ctypes.CDLL(None).memfd_create(b"out", 0)
 	    os.sendfile(out, handle, offset, size)
 	    return os.pread(out, size, 0)
 	EOF

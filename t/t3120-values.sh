@@ -618,7 +618,7 @@ EOT
 test_expect_success 'SEEK_HOLE, SEEK_DATA, fallocate, copy_file_range' - <<\EOT
 	printf 0123456789 >m1/seek &&
 	python m1/seek m1/copy <<-\EOF &&
-	import errno, os, sys
+	import ctypes, errno, os, sys
 	fd = os.open(sys.argv[1], os.O_RDWR)
 	assert os.lseek(fd, 0, os.SEEK_DATA) == 0
 	assert os.lseek(fd, 3, os.SEEK_HOLE) == 10
@@ -630,7 +630,8 @@ test_expect_success 'SEEK_HOLE, SEEK_DATA, fallocate, copy_file_range' - <<\EOT
 	os.posix_fallocate(fd, 0, 12)
 	assert os.fstat(fd).st_size == 12
 	out = os.open(sys.argv[2], os.O_WRONLY | os.O_CREAT)
-	assert os.copy_file_range(fd, out, 5, 2) == 5
+	offset = ctypes.byref(ctypes.c_int64(2))
+	assert ctypes.CDLL(None).copy_file_range(fd, offset, out, None, ctypes.c_size_t(5), 0) == 5
 	os.close(out)
 	EOF
 	test_equal 23456 "$(zk get /copy)" &&

@@ -170,10 +170,10 @@ EOT
 
 test_expect_success 'SIGTERM ends a mount that is dropping names in a busy directory' - <<\EOT
 	mount_for_now ending noinotify,timeout=120 && zk run "$(mount_pid ending)" <<-\EOF
-	import contextlib, os, select, signal, threading
+	import contextlib, ctypes, os, select, signal, threading
 	pid = int(args[0])
 	os.mkdir("ending/busy")
-	busy, process = os.open("ending/busy", os.O_RDONLY), os.pidfd_open(pid)
+	busy, process = os.open("ending/busy", os.O_RDONLY), ctypes.CDLL(None).pidfd_open(pid, 0)
 	def churn(name):
 	    with contextlib.suppress(OSError):
 	        while True:

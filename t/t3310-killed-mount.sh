@@ -219,7 +219,7 @@ test_expect_success 'a command that catches the signal publishes only the files 
 EOT
 
 cat >finish.py <<\EOF
-import os, signal, sqlite3, subprocess
+import ctypes, os, signal, sqlite3, subprocess
 def begin(name):
     fd = os.open("finish/" + name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
     os.write(fd, b"half")
@@ -233,7 +233,9 @@ print(os.getpid(), file=open("a/command", "w"), flush=True)
 signal.sigwait([signal.SIGTERM]), child.terminate(), child.wait()
 os.write(fds[0], b"+1"), os.fsync(fds[0]), os.close(fds[0])
 os.write(fds[1], b"+2"), subprocess.check_call(["sync", "finish/sync"])
-os.pwritev(fds[2], [b"+3"], 4, os.RWF_DSYNC)
+text, RWF_DSYNC = ctypes.create_string_buffer(b"+3"), 2
+vector = (ctypes.c_size_t * 2)(ctypes.addressof(text), 2)
+assert ctypes.CDLL(None).pwritev64v2(fds[2], vector, 1, ctypes.c_int64(4), RWF_DSYNC) == 2
 again = begin("again")
 os.write(again, b"+4"), os.close(again)
 db.commit()

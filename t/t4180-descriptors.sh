@@ -264,8 +264,10 @@ test_expect_success ROOT,STRACE 'a full and slow server grants refused clients o
 	for client in sessions:
 	    client.connect(timeout_ms=600000)
 	hello = ssl.MemoryBIO()
+	context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+	context.check_hostname = False
 	with contextlib.suppress(ssl.SSLWantReadError):
-	    ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_bio(ssl.MemoryBIO(), hello).do_handshake()
+	    context.wrap_bio(ssl.MemoryBIO(), hello).do_handshake()
 	hello = hello.read()
 	retries = [Client(port) for _ in range(10)]
 	with contextlib.suppress(EOFError):

@@ -60,7 +60,8 @@ class Calls:
 
     def sendfile(self, path):
         """Reads through the kernel's page cache."""
-        with self.opened(path, "RDONLY") as source, open(os.memfd_create("copy")) as copy:
+        with (open(checked(libc.memfd_create(b"copy", 0))) as copy,
+              self.opened(path, "RDONLY") as source):
             return os.pread(copy.fileno(), os.sendfile(copy.fileno(), source, 0, SIZE_MAX), 0)
 
     def list(self, path):
