@@ -153,8 +153,9 @@ class Trial:
         self.output = self.output[match.end():]
         return match
 
-    def await_ready(self) -> None:
-        self.command, self.parent = map(int, self.expect(r"ready (\d+) (\d+)\r?\n").groups())
+    def await_ready(self, seconds: float = DEADLINE_S) -> None:
+        ready = self.expect(r"ready (\d+) (\d+)\r?\n", seconds)
+        self.command, self.parent = map(int, ready.groups())
 
     def count(self, number: int) -> int:
         return self.output.split().count(str(int(number)))
@@ -382,8 +383,8 @@ def dialogue(line: str, *steps: tuple) -> Callable:
         jobs = {name: shlex.join(trial.prefix + command) for name, command in PROGRAMS.items()}
         start_shell(trial)
         os.write(trial.fd, f"{line.format(**jobs)}\n".encode())
-        trial.await_ready()
         try:
+            trial.await_ready(seconds)
             for keys, answer, *states in steps:
                 os.write(trial.fd, keys.encode())
                 trial.expect(answer, seconds)
@@ -481,7 +482,10 @@ TABLE = {
     "signals": [row for number in sorted(signal.valid_signals() - {SIGKILL, SIGSTOP})
                 for row in signal_rows(number)],
     "terminal": [
-        Row("Ctrl-C", dialogue("{reader}", TYPE, (CTRL_C, "prompt> "), status_is(130)), "works"),
+        Row("Ctrl-C",
+            # flock may end before its command, which would then read the line for the shell.
+            dialogue("{reader}", TYPE, (CTRL_C, "prompt> ", has_ended), status_is(130)),
+            "works", tini=NOT_COMPARED),  # tini's command races with Bash for the terminal
         Row("Ctrl-Z and fg, twice",
             dialogue("{reader}", SUSPEND, RESUME, TYPE, SUSPEND, RESUME, TYPE,
                      (CTRL_D, "prompt> "), status_is(7)),
