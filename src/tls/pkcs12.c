@@ -120,7 +120,11 @@ static bool take_safes(struct reader *reader, const PKCS12 *archive)
 /* Java 8 and OpenSSL 1 encrypt with RC2, which OpenSSL 3 has only in its legacy provider. */
 static bool take_safes_again(struct reader *reader, const PKCS12 *archive)
 {
-	if (!OSSL_PROVIDER_try_load(NULL, "legacy", 1))
+	static OSSL_PROVIDER *_Atomic legacy; /* stays loaded until the process ends */
+
+	if (!legacy)
+		legacy = OSSL_PROVIDER_try_load(NULL, "legacy", 1);
+	if (!legacy)
 		return false;
 	credentials_release(reader->credentials);
 	credentials_init(reader->credentials);
