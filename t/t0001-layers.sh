@@ -66,7 +66,7 @@ server_parts='action queue connection limiting reply local lease ping touch shed
 zab_parts='election_trace election_votes election_send formation candidacy election election_check
 	action lead quorum patience self dispute lineage strangers contacts claims reconfig storage
 	handover_obstacles view view_exchange leader_answers leader_links leader_sync heartbeat
-	leader_inform leader_feed large_txn secure_lines suspect leader_catch_up digests delivery announce
+	leader_inform leader_feed large_txn suspect leader_catch_up digests delivery announce
 	slow_disk memory handover duplicate destination leader_broadcast leader_suspect leader_handshake
 	leader master learner_broadcast learner waiting health role status mutation zab'
 

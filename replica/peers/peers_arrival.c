@@ -9,7 +9,7 @@
  *	a voter with a higher ID   has connected, which it does only by name
  *	a voter with a lower ID    says so in its answer to a probe (peers_probe.c)
  *
- * A lower voter that has no such answer (Apache's, or zkfs up to 1.2.0) is not waited for.
+ * A lower voter that runs Apache's server has no such answer, and is not waited for.
  *
  * Nothing here changes whom a server dials or admits. A call back to the caller's own address
  * would be faster, but a clone with a copy of zoo.cfg looks just like a pod that has moved.

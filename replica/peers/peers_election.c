@@ -539,7 +539,6 @@ static void on_closed(struct conn *conn, int error, void *data)
 	if (caller && peer_begin_probe(caller, wire, &initiation))
 		caller = NULL;
 	log_closed("election", conn_peer(conn), conn_end_reason(conn, error));
-	wire_note_end(wire);
 	wire_free(wire);
 	if (caller) {
 		caller->called_with_sasl = false;

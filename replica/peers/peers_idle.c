@@ -10,7 +10,7 @@
 #include "replica/quorum/claim.h"
 #include "replica/quorum/notification.h"
 
-enum { UNKNOWN_STATE = ZAB_OBSERVING + 1, REFUSAL_MS = 1000 };
+enum { UNKNOWN_STATE = ZAB_OBSERVING + 1 };
 
 /*
  * Apache's server parses the configuration first, and resolves its names while it holds a lock.
@@ -33,8 +33,6 @@ static void send_filler(struct wire *wire)
 
 	notification_write(conn_output(wire->conn), &filler);
 	conn_frame_end(wire->conn, begin);
-	if (wire->first_filler_ms == 0)
-		wire->first_filler_ms = wire->sent_ms;
 }
 
 void wire_note_frame(struct wire *wire, struct bytes frame)
@@ -46,19 +44,11 @@ void wire_note_frame(struct wire *wire, struct bytes frame)
 		return;
 	wire->peer->is_displaced = false;
 	wire->has_voted = true;
-	wire->answers_probes = claim_read(notification.rest, &claim) && claim.process_id != 0;
-	if (bytes_size(notification.rest) > 0 || wire->peer->refuses_fillers)
+	wire->answers_probes = claim_read(notification.rest, &claim) == CLAIM_VALID;
+	if (bytes_size(notification.rest) > 0)
 		wire->keepalive = KEEPALIVE_VOTE;
 	else if (notification.version == NOTIFICATION_VERSION)
 		wire->keepalive = KEEPALIVE_FILLER;
-}
-
-/* The first release of zkfsd sends no claim, so only its refusal distinguishes it from Apache. */
-void wire_note_end(const struct wire *wire)
-{
-	if (wire->first_filler_ms != 0 &&
-	    peers_now_ms(wire->peers) - wire->first_filler_ms < REFUSAL_MS)
-		wire->peer->refuses_fillers = true;
 }
 
 void peer_keep_alive(struct peer *peer)

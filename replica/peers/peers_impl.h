@@ -42,8 +42,7 @@ struct wire {
 
 	/* These fields belong to peers_idle.c. */
 	enum { KEEPALIVE_NONE, KEEPALIVE_VOTE, KEEPALIVE_FILLER } keepalive;
-	msec_t sent_ms;         /* The wire counts as idle since this time. */
-	msec_t first_filler_ms; /* It is 0 until a filler is sent. */
+	msec_t sent_ms; /* The wire counts as idle since this time. */
 
 	/* These fields belong to peers_probe.c. */
 	struct newcomer *newcomer; /* It owns this wire; or NULL. */
@@ -94,7 +93,6 @@ struct peer {
 	bool is_full; /* the slot */
 	struct buf last;
 	bool has_last;
-	bool refuses_fillers;
 	enum election_reach reach;
 	bool is_reach_due; /* a stranger that is connected has become a member */
 };
@@ -152,7 +150,6 @@ void peer_ask_if_found(struct peer *peer);
 
 /* These two learn which keepalive the peer accepts, and whether it answers probes. */
 void wire_note_frame(struct wire *wire, struct bytes frame);
-void wire_note_end(const struct wire *wire);
 /* Send a keepalive if one is due, and set the timer for the next one. */
 void peer_keep_alive(struct peer *peer);
 

@@ -4,7 +4,7 @@
  *
  *	int "zkp?" or "zkp!" | long sender | long receiver | long token
  *
- * Only a peer whose claim has a process ID gets a probe. The answer repeats the token. It is sent
+ * Only a peer with a valid claim gets a probe. The answer repeats the token. It is sent
  * only if both IDs are right, so a connection that an outdated address has misdirected is replaced.
  *
  * A clone may connect first. So a newcomer at the address of the member's server line replaces a
@@ -12,12 +12,11 @@
  * alone refuses nobody, because a member may have moved or be behind NAT.
  *
  * A probe with the token 0 is not about a newcomer. Its answer ends with one more byte: whether the
- * sender has reached the receiver's server line (peers_arrival.c). Release 1.2.0 omits that byte.
+ * sender has reached the receiver's server line (peers_arrival.c).
  *
  * A newcomer that keeps being refused gets an answer with the token -1 before its connection is
- * closed, and so learns why. Release 1.2.0 and Apache's server ignore it. A newcomer with the lower
- * ID only asks to be called back, so it reads that answer only after an unanswered call
- * (peers_dial.c).
+ * closed, and so learns why. Apache's server ignores it. A newcomer with the lower ID only asks to
+ * be called back, so it reads that answer only after an unanswered call (peers_dial.c).
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -169,12 +168,6 @@ void wire_ask_about_line(struct wire *wire)
 	send_probe(wire->peer, wire, QUESTION, LINE_TOKEN);
 }
 
-static void take_answer_about_line(struct peer *peer, struct jute_reader *reader)
-{
-	if (jute_read_boolean(reader) || reader->error)
-		peer->has_found_us = true;
-}
-
 bool wire_take_probe(struct wire *wire, struct bytes frame)
 {
 	struct peer *peer = wire->peer;
@@ -200,7 +193,7 @@ bool wire_take_probe(struct wire *wire, struct bytes frame)
 	if (kind == QUESTION)
 		send_probe(peer, wire, ANSWER, token);
 	else if (token == LINE_TOKEN)
-		take_answer_about_line(peer, &reader);
+		peer->has_found_us = jute_read_boolean(&reader) || peer->has_found_us;
 	else if (peer->newcomer && token == peer->newcomer->token)
 		refuse_newcomer(peer);
 	else if (peer->newcomer)

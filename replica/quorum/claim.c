@@ -1,5 +1,6 @@
 #include "replica/quorum/claim.h"
 
+#include "replica/quorum/release.h"
 #include "src/zk/jute.h"
 
 enum { CLAIM_MAGIC = 0x7a6b6673 };
@@ -15,25 +16,20 @@ void claim_write(struct buf *buf, const struct claim *claim)
 	marks_write(buf, &claim->marks);
 	identity_write(buf, &claim->identity);
 	voter_sets_write(buf, &claim->voter_sets);
-	if (bytes_size(claim->version) == 0)
-		return;
 	voter_sets_write_end(buf, &claim->voter_sets);
 	jute_write_ustring(buf, claim->version);
-	if (claim->process_id != 0)
-		jute_write_long(buf, (int64_t)claim->process_id);
+	jute_write_long(buf, (int64_t)claim->process_id);
 }
 
-bool claim_read(struct bytes bytes, struct claim *ret_claim)
+enum claim_kind claim_read(struct bytes bytes, struct claim *ret_claim)
 {
 	struct claim claim = {0};
 	struct jute_reader reader;
 	int32_t standing, part;
-	bool has_more;
-	size_t left;
 
 	jute_reader_init(&reader, bytes.data, bytes_size(bytes), bytes_size(bytes));
 	if (jute_read_int(&reader) != CLAIM_MAGIC)
-		return false;
+		return CLAIM_NONE;
 	standing = jute_read_int(&reader);
 	part = jute_read_int(&reader);
 	claim.accepted_epoch = (uint32_t)jute_read_int(&reader);
@@ -41,18 +37,16 @@ bool claim_read(struct bytes bytes, struct claim *ret_claim)
 	claim.logged = jute_read_long(&reader);
 	marks_read(&reader, &claim.marks);
 	claim.identity = identity_read(&reader);
-	left = jute_left(&reader);
 	claim.voter_sets = voter_sets_read(&reader);
-	has_more = voter_sets_have_ended(&claim.voter_sets, left - jute_left(&reader));
-	if (reader.error || !standing_is_valid(standing) || part < CLAIM_FORMS ||
-	    part > CLAIM_WAITS)
-		return false;
-	if (has_more && jute_left(&reader) > 0)
-		claim.version = jute_read_ustring(&reader);
-	if (bytes_size(claim.version) > 0)
-		claim.process_id = (uint64_t)jute_read_long(&reader);
+	claim.version = jute_read_ustring(&reader);
+	claim.process_id = (uint64_t)jute_read_long(&reader);
+	if (reader.error || !release_is_supported(claim.version) || !standing_is_valid(standing) ||
+	    part < CLAIM_FORMS || part > CLAIM_WAITS) {
+		*ret_claim = (struct claim){.version = release_name_of_refused(claim.version)};
+		return CLAIM_UNSUPPORTED;
+	}
 	claim.standing = (enum zab_standing)standing;
 	claim.part = (enum claim_part)part;
 	*ret_claim = claim;
-	return true;
+	return CLAIM_VALID;
 }

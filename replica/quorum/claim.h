@@ -27,7 +27,7 @@ enum claim_part {
  *	voter sets (quorum/voter_set.h) | the end of the voter sets | ustring version |
  *	long process ID
  *
- * Earlier releases end after the voter sets or the version, and a later one may append fields.
+ * A later release may append fields.
  */
 struct claim {
 	enum zab_standing standing;
@@ -39,12 +39,18 @@ struct claim {
 	struct marks marks;
 	struct identity identity;
 	struct voter_sets voter_sets;
-	struct bytes version; /* of its program; empty: it is not sent */
-	uint64_t process_id;  /* See zab/destination.h. 0: it is not sent. */
+	struct bytes version; /* of its program */
+	uint64_t process_id;  /* See zab/destination.h. */
+};
+
+enum claim_kind {
+	CLAIM_NONE, /* The sender is Apache's server. */
+	CLAIM_VALID,
+	CLAIM_UNSUPPORTED, /* The claim is too old, or can't be read (quorum/release.h). */
 };
 
 void claim_write(struct buf *buf, const struct claim *claim);
-/* False: there is none that this version can read. */
-bool claim_read(struct bytes bytes, struct claim *ret_claim);
+/* Of an unsupported claim only the version is set, and release_is_unsupported holds for it. */
+enum claim_kind claim_read(struct bytes bytes, struct claim *ret_claim);
 
 #endif

@@ -16,7 +16,7 @@
  * history. Servers with different IDs stay apart, whatever their epochs and transactions are.
  * They compare IDs in elections, and again on the quorum link (zab/destination.h).
  *
- * The ID is unknown in ensembles that Apache's server or an earlier zkfsd founded, and on a server
+ * The ID is unknown in ensembles that Apache's server or zkfsd 0.1.0 founded, and on a server
  * that got all its data from such a leader. An unknown ID proves nothing; quorum/marks.h applies
  * then.
  *
@@ -33,7 +33,7 @@ struct identity {
 
 /*
  * long id | long source | long restored_zxid. It follows the marks on disk and in a claim, and the
- * protocol version in LEADERINFO. Earlier versions and Apache's servers stop reading before it.
+ * protocol version in LEADERINFO. Apache's servers stop reading before it.
  */
 enum { IDENTITY_SIZE = 24 };
 void identity_write(struct buf *buf, const struct identity *identity);

@@ -8,6 +8,7 @@ quorum_sources = \
 	%D%/notification.c %D%/notification.h \
 	%D%/packet.c %D%/packet.h \
 	%D%/quorum_server.c %D%/quorum_server.h \
+	%D%/release.c %D%/release.h \
 	%D%/rights.c %D%/rights.h \
 	%D%/standing.c %D%/standing.h \
 	%D%/voter_set.c %D%/voter_set.h

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 
+#include "replica/quorum/release.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
 #include "src/zk/jute.h"
@@ -185,17 +186,15 @@ static struct jute_reader reader_of(struct bytes data)
 	return reader;
 }
 
-static void read_after_version(struct jute_reader *reader, struct zab_learner_info *info)
+static void read_extension(struct jute_reader *reader, struct zab_learner_info *info)
 {
-	int32_t wanted_packet = jute_read_int(reader);
-
-	info->wants_heartbeats = wanted_packet == ZAB_HEARTBEAT;
-	if ((wanted_packet != 0 && !info->wants_heartbeats) ||
-	    jute_left(reader) < 3 * sizeof(int64_t))
-		return;
+	info->version = jute_read_ustring(reader);
+	info->wants_heartbeats = jute_read_int(reader) == ZAB_HEARTBEAT;
 	info->process_id = (uint64_t)jute_read_long(reader);
 	info->destination.ensemble_id = (uint64_t)jute_read_long(reader);
 	info->destination.process_id = (uint64_t)jute_read_long(reader);
+	if (reader->error || !release_is_supported(info->version))
+		info->version = release_name_of_refused(info->version);
 	info->trunc_floor = jute_read_long(reader);
 }
 
@@ -211,17 +210,13 @@ int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
 	if (reader.error)
 		return reader.error;
 	if (jute_read_int(&reader) == LEARNER_INFO_MAGIC)
-		info.version = jute_read_ustring(&reader);
-	if (bytes_size(info.version) > 0)
-		read_after_version(&reader, &info);
+		read_extension(&reader, &info);
 	*ret_info = info;
 	return 0;
 }
 
 void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info)
 {
-	bool has_longs = info->process_id != 0 || info->trunc_floor != 0;
-
 	jute_write_long(buf, info->sid);
 	jute_write_int(buf, info->protocol_version);
 	jute_write_long(buf, info->config_version);
@@ -229,29 +224,22 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 		return;
 	jute_write_int(buf, LEARNER_INFO_MAGIC);
 	jute_write_ustring(buf, info->version);
-	if (info->wants_heartbeats || has_longs)
-		jute_write_int(buf, info->wants_heartbeats ? ZAB_HEARTBEAT : 0);
-	if (!has_longs)
-		return;
+	jute_write_int(buf, info->wants_heartbeats ? ZAB_HEARTBEAT : 0);
 	jute_write_long(buf, (int64_t)info->process_id);
 	jute_write_long(buf, (int64_t)info->destination.ensemble_id);
 	jute_write_long(buf, (int64_t)info->destination.process_id);
-	if (info->trunc_floor != 0)
-		jute_write_long(buf, info->trunc_floor);
+	jute_write_long(buf, info->trunc_floor);
 }
 
 struct zab_leader_info zab_leader_info_read(struct bytes data)
 {
 	struct jute_reader reader = reader_of(data);
-	struct zab_leader_info info = {0};
-	size_t left;
+	struct zab_leader_info info;
 
 	(void)jute_read_int(&reader); /* All leaders have the same protocol version. */
 	info.identity = identity_read(&reader);
-	left = jute_left(&reader);
 	info.voter_sets = voter_sets_read(&reader);
-	if (voter_sets_have_ended(&info.voter_sets, left - jute_left(&reader)))
-		info.process_id = (uint64_t)jute_read_long(&reader);
+	info.process_id = (uint64_t)jute_read_long(&reader);
 	return info;
 }
 
@@ -277,8 +265,8 @@ int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat)
 	heartbeat.moves_since = (uint32_t)jute_read_int(&reader);
 	heartbeat.silence_ms = jute_read_int(&reader);
 	heartbeat.is_replaceable = jute_read_boolean(&reader);
-	heartbeat.has_keeper_writes = jute_left(&reader) > 0 && jute_read_boolean(&reader);
-	heartbeat.wants_early_report = jute_left(&reader) > 0 && jute_read_boolean(&reader);
+	heartbeat.has_keeper_writes = jute_read_boolean(&reader);
+	heartbeat.wants_early_report = jute_read_boolean(&reader);
 	if (reader.error)
 		return reader.error;
 	*ret_heartbeat = heartbeat;

@@ -95,20 +95,20 @@ struct zab_learner_info {
 	int32_t protocol_version;
 	zxid_t config_version; /* 0 where a 3.4 peer sends none */
 	/*
-	 * int "zkfs" | ustring version, after what Apache's leader reads. A learner that sends this
-	 * knows the packets from ZAB_VIEW to ZAB_HANDOVER. Empty: it is not sent.
+	 * The rest follows what Apache's leader reads, and is not sent if the version is empty:
+	 *
+	 *	int "zkfs" | ustring version | int ZAB_HEARTBEAT or 0 | long process ID |
+	 *	long, long destination | long trunc_floor
+	 *
+	 * If it can't be read, release_is_unsupported holds for the version (quorum/release.h).
 	 */
 	struct bytes version;
-	bool wants_heartbeats; /* The int ZAB_HEARTBEAT follows the version. */
-	/*
-	 * Three longs follow that int, which is 0 without heartbeats. They are not sent if
-	 * process_id and trunc_floor are 0.
-	 */
+	bool wants_heartbeats;
 	uint64_t process_id;
 	struct zab_name destination;
 	/*
 	 * The learner accepts a TRUNC to any transaction from this one on, followed by the leader's
-	 * transactions of later epochs. The long follows the other three. 0: it is not sent.
+	 * transactions of later epochs. 0 means that it accepts none; 1.3.0 omits a 0.
 	 */
 	zxid_t trunc_floor;
 };
@@ -162,8 +162,8 @@ struct zab_heartbeat {
 	uint32_t moves_since;    /* as in ZAB_ROLE */
 	int32_t silence_ms;      /* of the sender's configuration */
 	bool is_replaceable;     /* The followers can replace a silent leader in that time. */
-	bool has_keeper_writes;  /* as in ZAB_ROLE; false if the byte is missing */
-	bool wants_early_report; /* The learner may answer before UPTODATE; likewise. */
+	bool has_keeper_writes;  /* as in ZAB_ROLE */
+	bool wants_early_report; /* The learner may answer before UPTODATE. */
 };
 enum { ZAB_HEARTBEAT_SIZE = 27 };
 /* Return 0 or -EBADMSG. Further bytes are ignored. */

@@ -16,8 +16,7 @@
  *	plain    = [host:]clientPort
  *	secure   = [host:]secureClientPort
  *
- * The secure part is new in ZooKeeper 3.10. Apache's earlier servers, and zkfsd 1.2.0 and earlier,
- * can't read such a line.
+ * The secure part is new in ZooKeeper 3.10. Apache's earlier servers can't read such a line.
  *
  * An IPv6 host is written in brackets and kept without them.
  */

@@ -140,6 +140,13 @@ static const struct {
 	  .count = RIGHTS_NEVER_COUNTS,
 	  .overwrite = RIGHTS_NEVER_OVERWRITTEN,
 	  .group = RIGHTS_GROUP_FOREIGN}},
+
+	/* Nothing is known of its data, so it is treated like that of another history. */
+	{RIGHTS_UNSUPPORTED,
+	 {.vote = RIGHTS_NEVER_VOTES,
+	  .count = RIGHTS_NEVER_COUNTS,
+	  .overwrite = RIGHTS_NEVER_OVERWRITTEN,
+	  .group = RIGHTS_GROUP_UNSUPPORTED}},
 };
 
 static const struct rights_words words[] = {
@@ -150,6 +157,8 @@ static const struct rights_words words[] = {
 	[RIGHTS_GROUP_LOGLESS] = {ENSEMBLE_UNCONFIRMED, "Log missing", "lacks its log"},
 	[RIGHTS_GROUP_DAMAGED] = {ENSEMBLE_DAMAGED, "Damaged", "has damaged data"},
 	[RIGHTS_GROUP_FOREIGN] = {ENSEMBLE_FOREIGN, "With another history", "has another history"},
+	[RIGHTS_GROUP_UNSUPPORTED] = {ENSEMBLE_UNSUPPORTED, "Of an unsupported release",
+				      "runs an unsupported release"},
 };
 
 static_assert(sizeof(by_standing) / sizeof(by_standing[0]) == STANDING_COUNT,

@@ -22,11 +22,12 @@ enum rights_condition {
 	RIGHTS_BROKEN_LOG = 1 << 1,    /* The leader's transactions do not continue the log. */
 	RIGHTS_ONCE_DISPUTED = 1 << 2, /* A dispute about the tree has not been settled. */
 	RIGHTS_CONTRADICTED = 1 << 3,  /* The tree contradicts the digest in a transaction. */
-	RIGHTS_DISPUTED = 1 << 4, /* The tree differed in the last comparison (zab/digests.h). */
-	RIGHTS_SUSPECT = 1 << 5,  /* The tree is known to be wrong (zab/suspect.h). */
-	RIGHTS_FOREIGN = 1 << 6,  /* A peer has another history (zab/strangers.h). */
+	RIGHTS_DISPUTED = 1 << 4,    /* The tree differed in the last comparison (zab/digests.h). */
+	RIGHTS_SUSPECT = 1 << 5,     /* The tree is known to be wrong (zab/suspect.h). */
+	RIGHTS_FOREIGN = 1 << 6,     /* A peer has another history (zab/strangers.h). */
+	RIGHTS_UNSUPPORTED = 1 << 7, /* A peer runs an unsupported release (quorum/release.h). */
 };
-enum { RIGHTS_CONDITION_COUNT = 7 };
+enum { RIGHTS_CONDITION_COUNT = 8 };
 
 /* May it vote in an election? */
 enum rights_vote {
@@ -88,8 +89,9 @@ enum rights_group {
 	RIGHTS_GROUP_LOGLESS,
 	RIGHTS_GROUP_DAMAGED,
 	RIGHTS_GROUP_FOREIGN,
+	RIGHTS_GROUP_UNSUPPORTED,
 };
-enum { RIGHTS_GROUP_COUNT = RIGHTS_GROUP_FOREIGN + 1 };
+enum { RIGHTS_GROUP_COUNT = RIGHTS_GROUP_UNSUPPORTED + 1 };
 
 struct rights {
 	enum rights_vote vote;

@@ -41,9 +41,7 @@ enum zab_standing {
 	/*
 	 * A member has given up its damaged tree and log, but keeps its epochs and its identity. It
 	 * may have had the last copy of a write, so no ensemble is formed while it is a voter. Only
-	 * a leader that the others have elected makes it a member again. Earlier releases cannot
-	 * read its claim, and take it for an Apache member that does not vote. So their suspects do
-	 * not wait for it (zab/suspect.h).
+	 * a leader that the others have elected makes it a member again.
 	 */
 	ZAB_DAMAGED = 5,
 	/*

@@ -131,9 +131,3 @@ struct voter_sets voter_sets_read(struct jute_reader *reader)
 	}
 	return voter_sets;
 }
-
-bool voter_sets_have_ended(const struct voter_sets *voter_sets, size_t read_size)
-{
-	return voter_sets->count == VOTER_SETS_MAX ||
-	       read_size > voter_sets->count * VOTER_SET_SIZE;
-}

@@ -60,13 +60,11 @@ void voter_set_write_text(struct buf *text, const struct voter_set *voter_set);
 
 /*
  * Each voter set's bits, up to the end of the bytes. They follow the identity wherever that is
- * written. A released zkfsd can read at most 512 bytes of marks, which leaves no space for a count.
+ * written. The stored marks have at most 512 bytes, which leaves no space for a count.
  */
 void voter_sets_write(struct buf *buf, const struct voter_sets *voter_sets);
 /* Call after voter_sets_write where more fields follow. */
 void voter_sets_write_end(struct buf *buf, const struct voter_sets *voter_sets);
 struct voter_sets voter_sets_read(struct jute_reader *reader);
-/* More fields follow only a full list or its end. voter_sets_read has consumed read_size bytes. */
-bool voter_sets_have_ended(const struct voter_sets *voter_sets, size_t read_size);
 
 #endif

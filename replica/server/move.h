@@ -12,7 +12,7 @@
  *  4. The replica ends the server if a leader may not have logged its moves (replica_hold.c).
  *
  * A move is an error transaction of the session with SESSIONMOVED, and with a cxid that no request
- * has. Apache's servers and earlier releases store it like any other, and ignore it.
+ * has. Apache's servers store it like any other, and ignore it.
  */
 
 void move_log(struct server *server, session_id_t session_id);

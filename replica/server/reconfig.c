@@ -6,7 +6,6 @@
 
 #include "replica/quorum/members.h"
 #include "replica/quorum/quorum_server.h"
-#include "replica/zab/secure_lines.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/base/text.h"
@@ -289,7 +288,7 @@ static const char *find_fault(const struct reconfig_rules *rules,
 	return server->id == rules->myid ? find_fault_of_leader(rules, server) : NULL;
 }
 
-/* After a restart, Apache's server would have no client port, and 1.0.0 would fail. */
+/* After a restart, Apache's server would have no client port. */
 static bool loses_all_ports(const struct reconfig_rules *rules, const struct member *old,
 			    const struct member *member)
 {
@@ -357,15 +356,6 @@ static enum zk_code check(const struct zab *zab, const struct reconfig_rules *ru
 			  const struct members *members, bool is_incremental,
 			  struct error *ret_error)
 {
-	int64_t old_sid;
-	const char *old_version = secure_lines_find_old_server(zab, members, &old_sid);
-
-	if (old_version)
-		return error_set(ret_error, ZK_BADARGUMENTS,
-				 "server %" PRId64
-				 " runs %s, which can't read a server line with a "
-				 "TLS port; upgrade it first",
-				 old_sid, old_version);
 	for (size_t i = 0; i < members->count; i++) {
 		const struct member *member = &members->members[i];
 

@@ -344,7 +344,7 @@ void replica_begin_server(struct replica *replica, enum server_role role, uint32
 #endif
 	/* ClickHouse turns features off for good when it misses their flags once. */
 	if (role == SERVER_READ_ONLY)
-		replica->hold.terms.has_keeper_writes = !replica->had_older_leader;
+		replica->hold.terms.has_keeper_writes = !replica->had_apache_leader;
 	server_set_terms(replica->server, replica->hold.terms);
 	server_start(replica->server, role, epoch, replica->now_ms, replica->wall_ms);
 	if (role == SERVER_LEARNER)

@@ -101,7 +101,7 @@ void replica_serve_role(struct replica *replica, const struct zab_action *role)
 	hold->terms.has_leases = role->has_lease && !replica->config.ignores_leases;
 	hold->terms.can_hold = role->moves_since != 0 && replica->config.hold_ms > 0;
 	hold->terms.has_keeper_writes = role->has_keeper_writes;
-	replica->had_older_leader = !role->has_keeper_writes;
+	replica->had_apache_leader = !role->has_keeper_writes;
 	update_config(replica);
 	if (!hold->is_active) {
 		replica_begin_server(replica, server_role, role->epoch);

@@ -108,7 +108,7 @@ struct replica {
 	/* The role. */
 	enum zab_state state;
 	struct replica_hold hold;
-	bool had_older_leader; /* The last leader did not understand Keeper's writes. */
+	bool had_apache_leader; /* The last leader was Apache's, without Keeper's writes. */
 	struct replica_failover failover;
 	msec_t lapsed_said_ms;        /* when lapsed leases were last logged */
 	msec_t looking_ms;            /* since when it was LOOKING last */

@@ -1,5 +1,7 @@
 #include "replica/zab/contacts.h"
 
+#include "replica/quorum/release.h"
+#include "replica/zab/action.h"
 #include "replica/zab/destination.h"
 #include "replica/zab/election_votes.h"
 #include "replica/zab/lead.h"
@@ -90,46 +92,69 @@ static void note_claim(const struct contacts *contacts, struct contact *contact,
 	if (claim->process_id == contact->replaced_process)
 		contact->replaced_process = 0;
 	/* An outdated address can lead to another member, whose process replaces nobody. */
-	if (claim->process_id != 0 && !is_known_process(contacts, claim->process_id))
+	if (!is_known_process(contacts, claim->process_id))
 		contact->replaced_process = contact->name.process_id;
-	contact->may_get_new_id = !standing_traits(claim->standing).is_of_ensemble;
 	contact->name = (struct zab_name){
-		.ensemble_id = contact->may_get_new_id ? 0 : claim->identity.id,
-		.process_id =
-			claim->process_id != 0 ? claim->process_id : DESTINATION_OLDER_PROCESS,
+		.ensemble_id =
+			standing_traits(claim->standing).is_of_ensemble ? claim->identity.id : 0,
+		.process_id = claim->process_id,
 	};
-	contact->has_heartbeat = bytes_size(claim->version) > 0;
+	contact->has_heartbeat = true;
 	contact->standing = claim->standing;
 	contact->zxid = claim->logged < 0 ? ENSEMBLE_NOT_KNOWN : claim->logged;
 	contact->epoch = claim->current_epoch;
-	ensemble_set_text(contact->version, sizeof(contact->version),
-			  contact->has_heartbeat ? claim->version : bytes_of_text("older zkfs"));
+	ensemble_set_text(contact->version, sizeof(contact->version), claim->version);
 }
 
 /* Without a claim, only a server's vote for itself says what it has. */
-static void note_vote(struct contact *contact, const struct notification *notification)
+static void note_vote(struct contact *contact, const struct notification *notification,
+		      struct bytes version)
 {
 	const struct zab_vote *vote = &notification->vote;
 
-	contact->may_get_new_id = false;
-	contact->name = (struct zab_name){.process_id = DESTINATION_OLDER_PROCESS};
+	contact->name = (struct zab_name){.process_id = DESTINATION_APACHE_PROCESS};
 	contact->has_heartbeat = false;
 	contact->standing = election_is_empty_vote(vote) ? ZAB_EMPTY : ZAB_MEMBER;
-	ensemble_set_text(contact->version, sizeof(contact->version),
-			  bytes_of_text("Apache or older zkfs"));
+	ensemble_set_text(contact->version, sizeof(contact->version), version);
 	if (notification->state != ZAB_LOOKING || vote->leader != contact->sid || vote->zxid < 0)
 		return;
 	contact->zxid = vote->zxid;
 	contact->epoch = vote->peer_epoch;
 }
 
+bool contacts_is_unsupported(const struct zab *zab, int64_t sid)
+{
+	return release_is_unsupported(bytes_of_text(contacts_get(zab, sid)->version));
+}
+
+static void note_unsupported(struct zab *zab, struct contact *contact,
+			     const struct notification *notification, struct bytes version)
+{
+	bool is_news = !contacts_is_unsupported(zab, contact->sid);
+
+	note_vote(contact, notification, version);
+	if (!is_news)
+		return;
+	zab->view.is_due = true;
+	zab_log(zab, LOG_LEVEL_WARN,
+		"server %lld runs %s, which this release does not support: this server neither "
+		"counts, follows nor admits it. " RELEASE_ADVICE,
+		(long long)contact->sid, contact->version);
+}
+
 void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes)
 {
-	struct contact *contact = contacts_edit(zab, sid);
 	struct notification notification;
+	struct contact *contact;
+	enum claim_kind kind;
 	struct claim claim;
 
-	if (!contact || notification_read(bytes, &notification) < 0)
+	if (notification_read(bytes, &notification) < 0)
+		return;
+	kind = claim_read(notification.rest, &claim);
+	/* The log also names an unsupported server that wants to join. */
+	contact = kind == CLAIM_UNSUPPORTED ? contacts_admit(zab, sid) : contacts_edit(zab, sid);
+	if (!contact)
 		return;
 	if (!contacts_has_recent_vote(zab, contact))
 		zab->view.is_due = true;
@@ -137,10 +162,12 @@ void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes
 	contact->heard_ms = contact->voted_ms = zab->now_ms;
 	contact->state = notification.state;
 	contact->has_refused = false;
-	if (claim_read(notification.rest, &claim))
+	if (kind == CLAIM_VALID)
 		note_claim(&zab->contacts, contact, &claim);
+	else if (kind == CLAIM_UNSUPPORTED)
+		note_unsupported(zab, contact, &notification, claim.version);
 	else
-		note_vote(contact, &notification);
+		note_vote(contact, &notification, bytes_of_text("Apache ZooKeeper"));
 }
 
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach)

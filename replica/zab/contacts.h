@@ -26,9 +26,8 @@ struct contact {
 	bool has_diverged;  /* by its last VIEW */
 	bool has_heartbeat; /* it repeats its vote steadily while it has no leader */
 
-	/* These come from its last notification. */
+	/* This comes from its last notification. */
 	struct zab_name name;
-	bool may_get_new_id; /* It had not yet founded or joined an ensemble. */
 
 	uint64_t replaced_process; /* It voted before the present one (zab/duplicate.h); or 0. */
 	uint64_t foreign_process;  /* The log has reported the data of this process as foreign. */
@@ -72,6 +71,8 @@ bool contacts_is_joiner(const struct zab *zab, const struct contact *contact);
 
 void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes);
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);
+/* Whether it last ran a release that is kept out (quorum/release.h). */
+bool contacts_is_unsupported(const struct zab *zab, int64_t sid);
 /* Whether any member has refused this server as a clone. */
 bool contacts_is_refused(const struct zab *zab);
 /* Whether its last notification is recent enough to say what it does now. */

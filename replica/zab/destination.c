@@ -32,7 +32,7 @@ static enum log_level next_log_level(struct zab *zab)
 	return LOG_LEVEL_WARN;
 }
 
-/* Older servers all have the same process ID, so their ensemble ID must match too. */
+/* Apache's servers all have the same process ID, so their ensemble ID must match too. */
 static bool is_name_of_follower(const struct zab *zab, const struct zab_name *name)
 {
 	for (size_t i = 0; name->process_id != 0 && i < zab->election.peer_count; i++) {
@@ -42,7 +42,7 @@ static bool is_name_of_follower(const struct zab *zab, const struct zab_name *na
 		if (sid == zab->vote.leader || zab_is_stranger(zab, sid) ||
 		    voter->process_id != name->process_id)
 			continue;
-		if (name->process_id != DESTINATION_OLDER_PROCESS ||
+		if (name->process_id != DESTINATION_APACHE_PROCESS ||
 		    voter->ensemble_id == name->ensemble_id)
 			return true;
 	}
@@ -80,31 +80,25 @@ static uint64_t wanted_ensemble(const struct zab *zab)
 void destination_choose(struct zab *zab)
 {
 	const struct contact *contact = current_contact(zab, zab->follow->leader);
-	struct destination *destination = &zab->follow->destination;
 
-	destination->wanted = (struct zab_name){
+	zab->follow->destination = (struct zab_name){
 		.ensemble_id = wanted_ensemble(zab),
 		.process_id = zab_own_process(zab) != 0 ? contact->name.process_id : 0,
 	};
-	destination->has_voted_id =
-		contact->name.process_id == DESTINATION_OLDER_PROCESS && !contact->may_get_new_id;
-	destination->voted_id = contact->name.ensemble_id;
 }
 
 static bool is_wanted(const struct zab *zab, const struct zab_leader_info *info)
 {
-	const struct destination *destination = &zab->follow->destination;
+	const struct zab_name *wanted = &zab->follow->destination;
 	const struct zab_name name = {
 		.ensemble_id = info->identity.id,
-		.process_id = info->process_id != 0 ? info->process_id : DESTINATION_OLDER_PROCESS,
+		.process_id = info->process_id != 0 ? info->process_id : DESTINATION_APACHE_PROCESS,
 	};
 
 	if (zab->follow->leader != zab->vote.leader &&
-	    is_of_ensemble(zab, destination->wanted.ensemble_id, &name))
+	    is_of_ensemble(zab, wanted->ensemble_id, &name))
 		return true;
-	if (destination->has_voted_id && destination->voted_id != name.ensemble_id)
-		return false;
-	return !names_differ(&destination->wanted, &name);
+	return !names_differ(wanted, &name);
 }
 
 void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
@@ -135,8 +129,7 @@ static bool has_other_history(const struct zab *zab, const struct zab_leader_inf
 	int64_t sid = zab->follow->leader;
 
 	return zab_is_stranger(zab, sid) ||
-	       (info->process_id != 0 &&
-		info->process_id == zab->follow->destination.wanted.process_id);
+	       (info->process_id != 0 && info->process_id == zab->follow->destination.process_id);
 }
 
 static void leave_other_history(struct zab *zab)
@@ -182,7 +175,7 @@ bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info
 	       contacts_get(zab, info->sid)->name.process_id == 0;
 }
 
-/* A member that was downgraded votes before it connects, and that vote has no process ID. */
+/* A member that returns to Apache votes before it connects, and that vote has no process ID. */
 static bool is_misdirected(const struct zab *zab, const struct zab_learner_info *info)
 {
 	const struct zab_name own = {.ensemble_id = zab->lead->identity.id,
@@ -195,7 +188,8 @@ static bool is_misdirected(const struct zab *zab, const struct zab_learner_info 
 	if (info->process_id != 0)
 		return names_differ(&info->destination, &own);
 	return destination_lacks_vote(zab, info) ||
-	       ids_differ(contacts_get(zab, info->sid)->name.process_id, DESTINATION_OLDER_PROCESS);
+	       ids_differ(contacts_get(zab, info->sid)->name.process_id,
+			  DESTINATION_APACHE_PROCESS);
 }
 
 bool destination_admits(struct zab *zab, struct learner *learner,
@@ -205,7 +199,7 @@ bool destination_admits(struct zab *zab, struct learner *learner,
 
 	if (!is_misdirected(zab, info))
 		return true;
-	/* An older learner would conclude from epoch 0 that its own data is foreign. */
+	/* An Apache learner would conclude from epoch 0 that its own data is foreign. */
 	if (learner->process_id != 0)
 		leader_send_info(zab, learner, 0);
 	closing = zab_emit(zab, ZAB_CLOSE, NULL);

@@ -15,7 +15,7 @@
  * FOLLOWERINFO or OBSERVERINFO, and the leader or observer master names itself in LEADERINFO. Each
  * side compares the two before it stores or counts anything. A name has two parts:
  *
- *  - The ensemble ID (quorum/identity.h). Released leaders send it too.
+ *  - The ensemble ID (quorum/identity.h).
  *  - The process ID, a random number that a server draws at its start and sends with each vote.
  *    It also separates ensembles that have no ID, that are being founded, or that were cloned.
  *
@@ -25,23 +25,16 @@
  * A leader refuses with a LEADERINFO of epoch 0, so that the learner can report the cause. The
  * learner then starts an election. That also corrects a process ID that a restart has outdated.
  *
- * Apache's servers and zkfs up to 1.1.0 have no process ID, and check nothing. A leader refuses
- * such a learner if the member with that number had a process ID in its last vote, or is a voter
- * that it has never heard. The vote may still be on its way, so that link first waits for a tick.
+ * Apache's servers have no process ID, and check nothing. A leader refuses such a learner if the
+ * member with that number had a process ID in its last vote, or is a voter that it has never heard.
+ * The vote may still be on its way, so that link first waits for a tick.
  * A reconfiguration makes voters without an exchange of votes. After one, the leader admits
  * unheard voters until its next election.
  */
 struct learner;
 
 /* This stands for the process ID of a server that has sent none. */
-#define DESTINATION_OLDER_PROCESS UINT64_MAX
-
-struct destination {
-	struct zab_name wanted; /* A part that is 0 matches any server. */
-	/* An older server must repeat the ensemble ID of its vote, even if that is 0. */
-	bool has_voted_id;
-	uint64_t voted_id;
-};
+#define DESTINATION_APACHE_PROCESS UINT64_MAX
 
 /* This state outlasts the links. */
 struct misdirection {
@@ -62,7 +55,7 @@ bool destination_is_in_doubt(const struct zab *zab);
 /* After a miss, write which address the operator must check. The caller puts "the" before it. */
 void destination_explain(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX]);
 
-/* True: this older learner cannot be admitted before a vote with its number has arrived. */
+/* True: this Apache learner cannot be admitted before a vote with its number has arrived. */
 bool destination_lacks_vote(const struct zab *zab, const struct zab_learner_info *info);
 /* False: the learner meant to reach another server, and this one has dropped it. */
 bool destination_admits(struct zab *zab, struct learner *learner,

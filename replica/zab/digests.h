@@ -16,8 +16,8 @@
  *
  *	DIGESTS: (long sid | long digest | long base | long disputed since | long opponent)...
  *
- * An observer master passes both packets on. Apache's servers get neither, and release 1.0.0
- * ignores them. Each member judges itself, and the leader is no exception:
+ * An observer master passes both packets on. Apache's servers get neither. Each member judges
+ * itself, and the leader is no exception:
  *
  *  - A quorum has its digest: its tree is confirmed.
  *  - A quorum has one other digest: it becomes a suspect (zab/suspect.h), and replaces its tree.

@@ -53,7 +53,7 @@ bool duplicate_begin_probe(struct zab *zab, struct learner *newcomer)
 	const struct zab_packet ping = zab_plain(ZAB_PING, token_of(newcomer));
 	const struct learner *member = find_member(zab, newcomer);
 
-	/* A core without a version acts as an earlier release. */
+	/* A core without a version acts as Apache's server. */
 	if (!member || !zab->config.version)
 		return false;
 	if (member->process_id != 0 && member->process_id == newcomer->process_id)

@@ -588,6 +588,7 @@ void election_start(struct election *election, struct zab_vote own, msec_t now_m
 			.is_looking = peer->is_looking,
 			.had_data = peer->had_data,
 			.is_stranger = peer->is_stranger,
+			.is_unsupported = peer->is_unsupported,
 		};
 	}
 	election->now_ms = now_ms;
@@ -632,14 +633,12 @@ static bool is_same_disk(const struct election_disk *a, const struct election_di
 
 /* What it says of its disk, and whether its history is another than ours. */
 static void note_disk(struct election *election, struct election_peer *peer,
-		      const struct notification *notification)
+		      const struct notification *notification, const struct claim *claim)
 {
 	const struct election_disk before = peer->disk;
-	struct claim claim;
-	bool is_claimed = claim_read(notification->rest, &claim);
 
-	formation_note(peer, notification, is_claimed ? &claim : NULL);
-	formation_note_history(election, &notification->vote, is_claimed ? &claim : NULL);
+	formation_note(peer, notification, claim);
+	formation_note_history(election, &notification->vote, claim);
 	if (election_is_searching(election) && election->right == ELECTION_FORMS &&
 	    !is_same_disk(&before, &peer->disk))
 		form_again(election);
@@ -649,16 +648,19 @@ static void note_disk(struct election *election, struct election_peer *peer,
 		stop_voting(election);
 	}
 	peer->is_stranger =
-		is_claimed && election->judge && election->judge(election->data, peer->sid, &claim);
+		peer->is_unsupported ||
+		(claim && election->judge && election->judge(election->data, peer->sid, claim));
 	if (!peer->is_stranger)
 		return;
 	if (election_is_searching(election))
-		election_trace(election, RULE_RIGHTS,
-			       "does not count server %lld: it has another history",
-			       (long long)peer->sid);
+		election_trace(election, RULE_RIGHTS, "does not count server %lld: it %s",
+			       (long long)peer->sid,
+			       rights_words(election_peer_rights(election, peer).group).obstacle);
 	peer->looking.is_present = false;
 	peer->received.is_present = false;
 	peer->out_of_election.is_present = false;
+	if (peer->is_unsupported)
+		try_to_vote(election); /* This ends the vote that the file initialize gave. */
 }
 
 /*
@@ -679,6 +681,8 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 	struct notification notification;
 	struct election_peer *peer = election_find_peer(election, sid);
 	bool is_first = peer && !peer->is_heard;
+	enum claim_kind kind;
+	struct claim claim;
 
 	election->now_ms = now_ms;
 	if (peer)
@@ -688,10 +692,16 @@ void election_notification(struct election *election, int64_t sid, struct bytes 
 		election->ignored++;
 		return;
 	}
-	note_config(election, sid, notification.config);
+	kind = claim_read(notification.rest, &claim);
+	note_config(election, sid, kind == CLAIM_UNSUPPORTED ? BYTES_NULL : notification.config);
 	if (peer) {
-		note_disk(election, peer, &notification);
+		peer->is_unsupported = kind == CLAIM_UNSUPPORTED;
+		note_disk(election, peer, &notification, kind == CLAIM_VALID ? &claim : NULL);
 		candidacy_note(election, peer, &notification);
+	}
+	if (kind == CLAIM_UNSUPPORTED) {
+		review(election);
+		return;
 	}
 	if (!peer)
 		election_answer_nonvoter(election, sid, &notification);

@@ -124,8 +124,13 @@ struct election_peer {
 	/* By a configuration of our version: who votes here alone, or there alone. */
 	bool has_odd_voter;
 	int64_t odd_voter;
-	/* The peer has another history: neither heard nor voted for. */
+	/* The peer has another history, or is unsupported: neither heard nor voted for. */
 	bool is_stranger;
+	/*
+	 * See quorum/release.h. Such peers could elect this server, and then wait for it in vain. So
+	 * one that has spoken on its present connection gets no more votes.
+	 */
+	bool is_unsupported;
 	/* This server has settled, and the peer is LOOKING again, or follows or is another leader.
 	 */
 	bool has_left;

@@ -20,10 +20,18 @@ static void write_message(struct election *election, const struct zab_vote *vote
 	ASSERT(!election->message.error); /* MEMBERS_TEXT_SIZE_MAX is far below its maximum */
 }
 
+static void send_message(struct election *election, int64_t sid)
+{
+	const struct election_peer *peer = election_find_peer(election, sid);
+
+	if (!peer || !peer->is_unsupported || !peer->is_heard)
+		election->send(election->data, sid, buf_bytes(&election->message));
+}
+
 static void send_vote(struct election *election, int64_t sid, const struct zab_vote *vote)
 {
 	write_message(election, vote);
-	election->send(election->data, sid, buf_bytes(&election->message));
+	send_message(election, sid);
 }
 
 void election_send_to(struct election *election, int64_t sid)
@@ -35,8 +43,7 @@ void election_broadcast(struct election *election)
 {
 	write_message(election, &election->proposal);
 	for (size_t i = 0; i < election->peer_count; i++)
-		election->send(election->data, election->peers[i].sid,
-			       buf_bytes(&election->message));
+		send_message(election, election->peers[i].sid);
 	election->resend_at_ms = election->now_ms + election->resend_ms;
 }
 

@@ -36,7 +36,8 @@ struct rights election_peer_rights(const struct election *election,
 				   const struct election_peer *peer)
 {
 	return election_rights_of(election, peer->disk.standing,
-				  peer->is_stranger ? RIGHTS_FOREIGN : 0);
+				  (peer->is_stranger ? RIGHTS_FOREIGN : 0) |
+					  (peer->is_unsupported ? RIGHTS_UNSUPPORTED : 0));
 }
 
 struct identity_holder election_holder_of(const struct election_disk *disk)

@@ -1,7 +1,7 @@
 #ifndef ZAB_FOLLOW_H
 #define ZAB_FOLLOW_H
 
-#include "replica/zab/destination.h"
+#include "replica/quorum/packet.h"
 #include "replica/zab/zab.h"
 
 /* The state of a follower or an observer. It lives from learner_begin to learner_end. */
@@ -22,18 +22,18 @@ struct follow {
 	enum follow_phase phase;
 	int64_t leader;
 	zab_link_t link;
-	struct destination destination;
-	uint32_t epoch;            /* of LEADERINFO */
-	struct identity identity;  /* what this server has once it has the leader's history */
-	struct voter_sets joint;   /* of LEADERINFO: they count until the epoch is established */
-	struct voter_sets leaders; /* of NEWLEADER: the only one from UPTODATE on */
-	struct members members;    /* of NEWLEADER: committed with UPTODATE */
-	zxid_t snapshot;           /* of SNAP; else INT64_MIN */
-	zxid_t acked;              /* proposals above it are to be acked, once logged */
-	zxid_t pinged;             /* of the last PING, for its answer */
-	bool has_extensions;       /* The leader has sent a VIEW, so it is a zkfsd. */
-	bool has_warned;           /* of COMMITANDACTIVATE */
-	int64_t named;             /* by it: who leads from that reconfig on */
+	struct zab_name destination; /* whom it means to reach; a part that is 0 matches any */
+	uint32_t epoch;              /* of LEADERINFO */
+	struct identity identity;    /* what this server has once it has the leader's history */
+	struct voter_sets joint;     /* of LEADERINFO: they count until the epoch is established */
+	struct voter_sets leaders;   /* of NEWLEADER: the only one from UPTODATE on */
+	struct members members;      /* of NEWLEADER: committed with UPTODATE */
+	zxid_t snapshot;             /* of SNAP; else INT64_MIN */
+	zxid_t acked;                /* proposals above it are to be acked, once logged */
+	zxid_t pinged;               /* of the last PING, for its answer */
+	bool has_extensions;         /* The leader has sent a VIEW, so it is a zkfsd. */
+	bool has_warned;             /* of COMMITANDACTIVATE */
+	int64_t named;               /* by it: who leads from that reconfig on */
 	zxid_t named_at;
 	msec_t lost_at_ms;   /* CONNECTING: the leader is out of reach then; INT64_MAX: it is not */
 	msec_t deadline_ms;  /* INT64_MAX while a stream comes in */

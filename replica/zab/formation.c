@@ -34,7 +34,10 @@ void formation_note(struct election_peer *peer, const struct notification *notif
 
 	peer->had_data = claim && !rights_has_vote(claim->standing) &&
 			 !standing_traits(claim->standing).is_blank;
-	if (claim) {
+	if (peer->is_unsupported) {
+		peer->disk = (struct election_disk){0};
+		peer->had_data = true; /* It may have. */
+	} else if (claim) {
 		peer->disk = (struct election_disk){
 			.is_known = true,
 			.is_claimed = true,

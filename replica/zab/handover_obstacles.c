@@ -27,7 +27,7 @@ static enum ensemble_obstacle obstacle_of(const struct zab *zab,
 	if (member->state != ENSEMBLE_IN_SYNC)
 		return ENSEMBLE_IS_NOT_IN_SYNC;
 	if (!takes_part(zab, member))
-		return ENSEMBLE_IS_TOO_OLD;
+		return ENSEMBLE_IS_APACHE;
 	if (handover_is_changing(zab))
 		return ENSEMBLE_IS_CHANGING;
 	return has_quorum ? ENSEMBLE_NO_OBSTACLE : ENSEMBLE_LACKS_QUORUM;

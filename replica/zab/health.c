@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "replica/quorum/release.h"
 #include "replica/zab/contacts.h"
 #include "replica/zab/destination.h"
 #include "replica/zab/storage.h"
@@ -115,6 +116,21 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 				(long long)view->members[i].sid);
 }
 
+/* Such a member is still in sync while an older release leads. */
+static void advise_on_releases(struct ensemble_view *view)
+{
+	for (size_t i = 0; i < ensemble_row_count(view); i++) {
+		const struct ensemble_member *member = &view->members[i];
+
+		if (member->state != ENSEMBLE_UNREACHABLE &&
+		    release_is_unsupported(bytes_of_text(member->version)))
+			ensemble_advise(view,
+					"Server %lld runs %s, which this release does not support. "
+					"%s.",
+					(long long)member->sid, member->version, RELEASE_ADVICE);
+	}
+}
+
 static void advise_on_joiners(struct ensemble_view *view)
 {
 	for (size_t i = view->member_count; i < ensemble_row_count(view); i++)
@@ -145,8 +161,8 @@ static void write_serving(struct ensemble_view *view)
 		summarize(view, "%zu of %zu members are in sync. %s", in_sync, view->member_count,
 			  margin);
 	if (count_in(view, ENSEMBLE_STATE_UNKNOWN) > 0)
-		ensemble_advise(view, "An observer that follows an Apache or older observer master "
-				      "is hidden from the leader. Ask that observer itself.");
+		ensemble_advise(view, "An observer that follows an Apache observer master is "
+				      "hidden from the leader. Ask that observer itself.");
 }
 
 static void write_without_view(const struct zab *zab, struct ensemble_view *view)
@@ -164,8 +180,8 @@ static void write_without_view(const struct zab *zab, struct ensemble_view *view
 		  "This server follows server %lld, which does not report on the other members.",
 		  upstream);
 	ensemble_advise(view,
-			"Apache ZooKeeper and older releases of zkfsd send no such report. Ask the "
-			"leader, server %lld: its mntr shows zk_synced_followers.",
+			"Apache ZooKeeper sends no such report. Ask the leader, server %lld: its "
+			"mntr shows zk_synced_followers.",
 			(long long)view->leader);
 }
 
@@ -335,6 +351,7 @@ void health_describe(const struct zab *zab, struct ensemble_view *view)
 		write_without_view(zab, view);
 	else
 		write_serving(view);
+	advise_on_releases(view);
 	advise_on_address(zab, view);
 	advise_on_members(zab, view);
 	advise_on_joiners(view);

@@ -1,15 +1,13 @@
 #include "replica/zab/large_txn.h"
 
+#include "replica/quorum/release.h"
 #include "replica/zab/contacts.h"
 #include "replica/zab/zab_impl.h"
 
-/* Releases before 1.0.0 send no version. */
 static bool accepts(const struct zab *zab, int64_t sid)
 {
-	struct bytes version = bytes_of_text(contacts_get(zab, sid)->version);
-
-	return sid == zab->config.myid || (bytes_begins_with(version, bytes_of_text("zkfs ")) &&
-					   !bytes_begins_with(version, bytes_of_text("zkfs 1.0.")));
+	return sid == zab->config.myid ||
+	       release_is_supported(bytes_of_text(contacts_get(zab, sid)->version));
 }
 
 bool large_txn_is_accepted(const struct zab *zab)

@@ -4,9 +4,9 @@
 #include "replica/zab/zab.h"
 
 /*
- * A transaction is large if it exceeds common_txn_size_max. Apache ZooKeeper, and zkfsd before
- * 1.1.0, leave a leader that sends one. A member that is down is judged by its last known version.
- * It may come back with an older one, and then gets a snapshot instead of a large transaction.
+ * A transaction is large if it exceeds common_txn_size_max. Apache's server leaves a leader that
+ * sends one. A member that is down is judged by its last known version. It may come back as
+ * Apache's, and then gets a snapshot instead of a large transaction.
  */
 struct learner;
 

@@ -1,5 +1,6 @@
 #include "replica/zab/leader_handshake.h"
 
+#include "replica/quorum/release.h"
 #include "replica/zab/action.h"
 #include "replica/zab/candidacy.h"
 #include "replica/zab/contacts.h"
@@ -41,6 +42,23 @@ static bool is_stranger(const struct zab *zab, const struct learner *learner)
 	       (learner->process_id == 0 || learner->process_id == voter);
 }
 
+/* The info of zkfsd 0.1.0 looks like Apache's, but its vote does not. */
+static bool drop_if_unsupported(struct zab *zab, struct learner *learner,
+				const struct zab_learner_info *info)
+{
+	char version[ENSEMBLE_VERSION_SIZE];
+
+	ensemble_set_text(version, sizeof(version),
+			  bytes_size(info->version) > 0
+				  ? info->version
+				  : bytes_of_text(contacts_get(zab, info->sid)->version));
+	if (!release_is_unsupported(bytes_of_text(version)))
+		return false;
+	leader_drop(zab, learner, LOG_LEVEL_WARN, "server %lld runs %s. " RELEASE_ADVICE,
+		    (long long)info->sid, version);
+	return true;
+}
+
 static void take_info(struct zab *zab, struct learner *learner, const struct zab_packet *packet)
 {
 	struct zab_learner_info info;
@@ -56,7 +74,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		return;
 	}
 	learner->process_id = info.process_id;
-	if (!destination_admits(zab, learner, &info))
+	if (drop_if_unsupported(zab, learner, &info) || !destination_admits(zab, learner, &info))
 		return;
 	if (zab_is_master(zab) && packet->type != ZAB_OBSERVERINFO) {
 		leader_drop(zab, learner, LOG_LEVEL_WARN,

@@ -242,7 +242,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.version = bytes_of_text(zab->config.version),
 		.wants_heartbeats = zab->config.heartbeat_ms > 0,
 		.process_id = zab_own_process(zab),
-		.destination = zab->follow->destination.wanted,
+		.destination = zab->follow->destination,
 		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
 	};
 	struct zab_packet packet =

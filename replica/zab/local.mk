@@ -44,7 +44,6 @@ zab_sources = \
 	%D%/quorum.c %D%/quorum.h \
 	%D%/reconfig.c %D%/reconfig.h \
 	%D%/role.c %D%/role.h \
-	%D%/secure_lines.c %D%/secure_lines.h \
 	%D%/self.c %D%/self.h \
 	%D%/slow_disk.c %D%/slow_disk.h \
 	%D%/status.c \

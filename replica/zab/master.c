@@ -56,9 +56,14 @@ static size_t count_others(const struct members *members, int64_t leader)
 	return members_voter_count(members) - members_is_voter(members, leader);
 }
 
+static bool is_kept_out(const struct zab *zab, int64_t sid)
+{
+	return zab_is_stranger(zab, sid) || contacts_is_unsupported(zab, sid);
+}
+
 /*
  * The followers take turns, and each observer begins with another one. The leader comes behind
- * them: there may be none that serves observers. It also replaces one with foreign data.
+ * them: there may be none that serves observers. It also replaces one that is kept out.
  */
 int64_t master_choose(const struct zab *zab)
 {
@@ -75,7 +80,7 @@ int64_t master_choose(const struct zab *zab)
 		const struct member *member = &members->members[i];
 
 		if (!member->is_observer && member->sid != leader && skip-- == 0)
-			return zab_is_stranger(zab, member->sid) ? leader : member->sid;
+			return is_kept_out(zab, member->sid) ? leader : member->sid;
 	}
 	ASSERT(!"a follower");
 	return leader;

@@ -87,6 +87,14 @@ static void warn_of_newer_config(struct zab *zab)
 		(unsigned long long)election->newer_version);
 }
 
+/* No election has checked an observer master, or a leader that was appointed. */
+static void leave_if_unsupported(struct zab *zab)
+{
+	if (contacts_is_unsupported(zab, zab->follow->leader))
+		zab_leave(zab, LOG_LEVEL_WARN, "server %lld runs an unsupported release",
+			  (long long)zab->follow->leader);
+}
+
 void zab_hear(struct zab *zab, int64_t sid, struct bytes bytes)
 {
 	contacts_note_notification(zab, sid, bytes);
@@ -97,6 +105,8 @@ void zab_hear(struct zab *zab, int64_t sid, struct bytes bytes)
 	election_notification(&zab->election, sid, bytes, zab->now_ms);
 	if (zab->state == ZAB_FOLLOWING)
 		learner_heard(zab, sid);
+	if (zab->follow && zab->follow->destination.process_id == 0)
+		leave_if_unsupported(zab); /* It was chosen before its vote was heard. */
 	warn_of_newer_config(zab);
 	zab_adopt_members(zab, sid, bytes);
 }
@@ -310,6 +320,8 @@ static bool look(struct zab *zab)
 		learner_begin(zab, master_choose(zab));
 	else
 		learner_begin(zab, zab->vote.leader);
+	if (zab->follow)
+		leave_if_unsupported(zab);
 	if (zab->looking.is_handed_over)
 		check_target(zab);
 	zab->looking.is_handed_over = false;

@@ -48,6 +48,7 @@ bool zab_has_readable_data(const struct zab *zab)
 			return false;
 	for (size_t i = 0; zab_traits(zab).is_blank && i < zab->election.peer_count; i++)
 		if (zab->election.peers[i].disk.logged > 0 ||
+		    zab->election.peers[i].is_unsupported ||
 		    standing_traits(zab->election.peers[i].disk.standing).is_given_up)
 			return false;
 	return zab_rights(zab).serve != RIGHTS_NEVER_SERVES;
@@ -83,7 +84,7 @@ void zab_keep_out(struct zab *zab, int64_t sid)
 			(long long)sid, (long long)disk->current_epoch, zab->lead->epoch);
 }
 
-/* Observers, Apache's servers and earlier versions show their old data only in ACKEPOCH. */
+/* Observers and Apache's servers show their old data only in ACKEPOCH. */
 bool zab_keeps_out_older(struct zab *zab, int64_t sid, zxid_t zxid)
 {
 	const struct election_peer *peer = election_find_peer(&zab->election, sid);

@@ -155,6 +155,8 @@ static enum ensemble_state state_by_contact(const struct zab *zab, const struct 
 
 	if (contact->reach == ELECTION_UNREACHABLE)
 		return ENSEMBLE_UNREACHABLE;
+	if (contacts_is_unsupported(zab, member->sid))
+		return ENSEMBLE_UNSUPPORTED;
 	/* A server that finds its leader does not tell the other learners. */
 	if (zab->is_serving && !leads)
 		return ENSEMBLE_STATE_UNKNOWN;
@@ -411,9 +413,6 @@ void view_take(const struct zab *zab, struct ensemble_view *ret_view)
 	else
 		take_own(zab, ret_view);
 	add_joiners(zab, ret_view);
-	/* A leader of release 1.0.0 does not know this. */
-	if (zab->is_serving && zab_has_diverged(zab))
-		(void)ensemble_set_diverged(ret_view, ret_view->self); /* graded below */
 }
 
 void view_take_report(const struct zab *zab, struct ensemble_view *ret_view)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/quorum/release.h"
 #include "replica/zab/action.h"
 #include "replica/zab/contacts.h"
 #include "replica/zab/election_votes.h"
@@ -61,7 +62,8 @@ static void take_census(const struct zab *zab, struct census *ret_census)
 	for (size_t i = 0; i < election->peer_count; i++) {
 		const struct election_peer *peer = &election->peers[i];
 
-		if (!peer->disk.is_known || peer->reach == ELECTION_UNREACHABLE)
+		if ((!peer->disk.is_known && !peer->is_unsupported) ||
+		    peer->reach == ELECTION_UNREACHABLE)
 			zab_voters_add(&ret_census->silent, peer->sid);
 		else
 			count(ret_census, peer->sid, election_peer_rights(election, peer).group,
@@ -94,7 +96,8 @@ static void list_those_without_vote(struct buf *text, const struct census *censu
 {
 	static const enum rights_group groups[] = {RIGHTS_GROUP_DAMAGED,     RIGHTS_GROUP_LOGLESS,
 						   RIGHTS_GROUP_MOVED,       RIGHTS_GROUP_EMPTY,
-						   RIGHTS_GROUP_UNCONFIRMED, RIGHTS_GROUP_FOREIGN};
+						   RIGHTS_GROUP_UNCONFIRMED, RIGHTS_GROUP_FOREIGN,
+						   RIGHTS_GROUP_UNSUPPORTED};
 
 	for (size_t i = 0; i < sizeof(groups) / sizeof(groups[0]); i++)
 		list(text, rights_words(groups[i]).title, &census->by_group[groups[i]]);
@@ -294,6 +297,18 @@ static bool lacks_quorum_for(const struct zab *zab, const struct census *census,
 	       !zab_is_quorum(zab, &census->by_group[RIGHTS_GROUP_VOTING]);
 }
 
+static void explain_unsupported(const struct zab *zab, struct buf *text)
+{
+	struct census census;
+
+	take_census(zab, &census);
+	if (text->size > 0 || !lacks_quorum_for(zab, &census, RIGHTS_GROUP_UNSUPPORTED))
+		return;
+	buf_append_text(text, "too few voters run a release that this one supports.");
+	list_those_without_vote(text, &census);
+	buf_append_text(text, " The others may be serving. " RELEASE_ADVICE);
+}
+
 static void explain_missing_logs(const struct zab *zab, const struct census *census,
 				 struct buf *text)
 {
@@ -455,20 +470,21 @@ static bool is_waiting(const struct zab *zab)
 bool zab_why_no_leader(const struct zab *zab, char text[ZAB_REASON_SIZE_MAX])
 {
 	struct buf reason;
-	bool is_about_identity;
+	bool holds_if_others_serve;
 
 	text[0] = '\0';
 	if (zab->state != ZAB_LOOKING || !zab->looking.is_electing)
 		return false;
 	buf_init(&reason, (size_t)4 * ZAB_REASON_SIZE_MAX);
 	explain_refusal(zab, &reason);
+	explain_unsupported(zab, &reason);
 	explain_two_ensembles(zab, &reason);
 	explain_unheard_leader(zab, &reason);
-	is_about_identity = reason.size > 0;
+	holds_if_others_serve = reason.size > 0;
 	find_reason(zab, &reason);
 	if (reason.size > 0)
 		(void)snprintf(text, ZAB_REASON_SIZE_MAX, "%s%.*s",
-			       !is_about_identity && zab_may_be_cut_off(zab) ? ASK_OTHERS : "",
+			       !holds_if_others_serve && zab_may_be_cut_off(zab) ? ASK_OTHERS : "",
 			       (int)reason.size, (const char *)reason.data); /* a long one is cut */
 	buf_release(&reason);
 	return text[0] != '\0';

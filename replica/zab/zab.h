@@ -99,7 +99,7 @@ struct zab_config {
 	msec_t followers_wait_ms;   /* of a new leader for enough followers */
 	msec_t observer_pause_ms;   /* before an observer that has lost its leader looks for one */
 	uint32_t data_size_max;     /* of the data in a packet of an unknown peer */
-	size_t common_txn_size_max; /* Every release accepts this size (large_txn.h). */
+	size_t common_txn_size_max; /* Apache's server accepts this size (large_txn.h). */
 	/* History that is kept in memory below the tree's zxid, for a DIFF. */
 	size_t history_size_max;
 	size_t history_count_max;
@@ -136,7 +136,7 @@ struct zab_config {
 	uint64_t founding_id;
 	/*
 	 * The program's version, shorter than ENSEMBLE_VERSION_SIZE; it must outlive the core.
-	 * NULL: the core acts as releases did that had neither views (zab/view.h) nor handovers.
+	 * NULL: the core uses no protocol extension. The simulators model Apache's server so.
 	 */
 	const char *version;
 	/* The application answers ZAB_MEASURE_TREE (zab/digests.h). This needs a version. */

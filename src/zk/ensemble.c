@@ -204,6 +204,7 @@ const char *ensemble_state_name(enum ensemble_state state)
 		[ENSEMBLE_SERVING] = "serving",
 		[ENSEMBLE_DIVERGED] = "diverged",
 		[ENSEMBLE_DAMAGED] = "damaged",
+		[ENSEMBLE_UNSUPPORTED] = "unsupported",
 	};
 
 	return names[state];
@@ -409,8 +410,7 @@ static void read_member(struct jute_reader *outer, struct ensemble_member *membe
 	member->contact_ms = read_age(&reader);
 	read_text(&reader, member->address, sizeof(member->address));
 	read_text(&reader, member->version, sizeof(member->version));
-	if (jute_left(&reader) > 0)
-		member->history = read_history(&reader);
+	member->history = read_history(&reader);
 	if (jute_left(&reader) > 0)
 		read_checkup(&reader, &member->checkup);
 	if (reader.error)
@@ -456,8 +456,7 @@ int ensemble_view_read(struct bytes bytes, struct ensemble_view *ret_view)
 	read_text(&reader, view.summary, sizeof(view.summary));
 	read_advice(&reader, &view);
 	read_rows(&reader, &view, &view.member_count);
-	if (jute_left(&reader) > 0)
-		read_rows(&reader, &view, &view.joiner_count);
+	read_rows(&reader, &view, &view.joiner_count);
 	if (jute_left(&reader) >= sizeof(view.ensemble_id))
 		view.ensemble_id = (uint64_t)jute_read_long(&reader);
 	if (reader.error) {

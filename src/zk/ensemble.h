@@ -68,6 +68,7 @@ enum ensemble_state {
 	ENSEMBLE_SERVING,      /* it says that it serves; its lag is not known */
 	ENSEMBLE_DIVERGED,     /* its tree differs from that of another member */
 	ENSEMBLE_DAMAGED,      /* it has given up its damaged data, and waits for a leader's */
+	ENSEMBLE_UNSUPPORTED,  /* it runs a release of zkfsd that is kept out */
 	ENSEMBLE_STATE_COUNT,
 };
 
@@ -77,7 +78,7 @@ enum ensemble_obstacle {
 	ENSEMBLE_NO_OBSTACLE,
 	ENSEMBLE_HAS_NO_VOTE, /* it is an observer, or has weight 0 */
 	ENSEMBLE_IS_NOT_IN_SYNC,
-	ENSEMBLE_IS_TOO_OLD,   /* it runs Apache ZooKeeper, or a zkfsd without handovers */
+	ENSEMBLE_IS_APACHE,
 	ENSEMBLE_LACKS_QUORUM, /* too few voters are in sync and can take part */
 	ENSEMBLE_IS_CHANGING,  /* a reconfiguration or another handover is in progress */
 	ENSEMBLE_OBSTACLE_COUNT,
@@ -245,9 +246,9 @@ const char *ensemble_state_name(enum ensemble_state state); /* "in sync", "silen
  *	         vector<ustring key, ustring value> settings | long data check |
  *	         long bulk capacity | long capacity | int limit | vector<int tag, int count> crowds
  *
- * The view may end before or after the joiners, a member before its span or its checkup, and a
- * checkup after its settings, its data check or its capacity. A checkup is left out if all of them
- * together would exceed half of ENSEMBLE_ENCODED_SIZE_MAX.
+ * Fields at the end are left out if they are not known: the ensemble ID, a member's checkup, and a
+ * checkup's last three groups. A checkup is also left out if all of them together would exceed half
+ * of ENSEMBLE_ENCODED_SIZE_MAX.
  *
  * A later version may append fields to the view and to each member. A value of an enum that this
  * version does not have is read as unknown.

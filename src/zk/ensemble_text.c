@@ -417,22 +417,18 @@ bool ensemble_can_hand_over(const struct ensemble_view *view, int64_t target,
 	case ENSEMBLE_IS_NOT_IN_SYNC:
 		return refuse(ret_why, "server %lld is not in sync: it is %s", sid,
 			      ensemble_state_name(member->state));
-	case ENSEMBLE_IS_TOO_OLD:
-		return refuse(
-			ret_why,
-			"server %lld runs Apache ZooKeeper or an older zkfsd, which cannot take "
-			"over",
-			sid);
+	case ENSEMBLE_IS_APACHE:
+		return refuse(ret_why, "server %lld runs Apache ZooKeeper, which cannot take over",
+			      sid);
 	case ENSEMBLE_LACKS_QUORUM:
-		return refuse(ret_why, "too few voters are in sync and run a zkfsd that supports "
-				       "handovers: they must be a quorum");
+		return refuse(ret_why,
+			      "too few voters are in sync and run zkfsd: they must be a quorum");
 	case ENSEMBLE_IS_CHANGING:
 		return refuse(ret_why, "a reconfiguration or another handover is in progress");
 	default:
-		return refuse(
-			ret_why,
-			"the leader, server %lld, does not offer handovers: Apache ZooKeeper "
-			"and older releases of zkfsd must be stopped to give up the leadership",
-			(long long)view->leader);
+		return refuse(ret_why,
+			      "the leader, server %lld, does not offer handovers: Apache ZooKeeper "
+			      "must be stopped to give up the leadership",
+			      (long long)view->leader);
 	}
 }

@@ -2,20 +2,22 @@
 
 #include "replica/quorum/claim.h"
 #include "replica/quorum/notification.h"
+#include "replica/quorum/release.h"
 #include "src/base/assert.h"
 
 static void check_claim(struct bytes bytes)
 {
 	struct claim claim, again;
 	struct buf buf;
+	enum claim_kind kind = claim_read(bytes, &claim);
 
-	if (!claim_read(bytes, &claim))
+	ASSERT(kind != CLAIM_UNSUPPORTED || release_is_unsupported(claim.version));
+	if (kind != CLAIM_VALID)
 		return;
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
 	claim_write(&buf, &claim);
-	/* A claim may end before its identity, which is always written. */
-	ASSERT(!buf.error && buf.size <= bytes_size(bytes) + IDENTITY_SIZE);
-	ASSERT(claim_read(buf_bytes(&buf), &again));
+	ASSERT(!buf.error && buf.size <= bytes_size(bytes));
+	ASSERT(claim_read(buf_bytes(&buf), &again) == CLAIM_VALID);
 	ASSERT(again.standing == claim.standing && again.logged == claim.logged);
 	ASSERT(bytes_size(again.version) == bytes_size(claim.version));
 	ASSERT(again.process_id == claim.process_id);

@@ -550,7 +550,7 @@ static void add_made(const char *fuzzer, int first, corpus_input_fn *make)
 /* A view of an ensemble, and the other places where a version is sent. */
 static void add_views(void)
 {
-	const struct bytes version = bytes_of_text("zkfs \"1\"");
+	const struct bytes version = bytes_of_text("zkfs 1.3.0-\"1\"");
 	const struct notification vote = {.version = NOTIFICATION_VERSION, .config = version};
 	struct zab_packet packet = {.type = ZAB_FOLLOWERINFO, .auth_count = -1};
 	struct ensemble_view view;

@@ -26,7 +26,7 @@ static void misdirect(struct sim_ensemble *ensemble, struct sim_neighbor *neighb
 {
 	struct sim_host *host = ensemble->hosts[life_draw(ensemble, 0, ensemble->count - 1)];
 
-	host->is_released = false;
+	host->has_plain_links = false;
 	sim_neighbor_misdirect(neighbor, host->sid, true);
 	for (int round = 0; round < ROUNDS; round++) {
 		if (round == 0 || sim_one_in(&ensemble->chance, 2))
@@ -44,18 +44,18 @@ static void misdirect(struct sim_ensemble *ensemble, struct sim_neighbor *neighb
 void sim_misdirected_tell(struct sim_ensemble *ensemble)
 {
 	struct sim_neighbor *neighbor = mem_alloc(sizeof(*neighbor));
-	bool is_older = sim_one_in(&ensemble->chance, 3);
+	bool is_plain = sim_one_in(&ensemble->chance, 3);
 
 	live(ensemble);
 	life_rest(ensemble);
 	sim_neighbor_init(neighbor, ensemble);
 	for (int i = 0; i < neighbor->ensemble.count; i++)
-		neighbor->ensemble.hosts[i]->is_released = is_older;
+		neighbor->ensemble.hosts[i]->has_plain_links = is_plain;
 	live(&neighbor->ensemble);
 	misdirect(ensemble, neighbor);
 	if (neighbor->promises > 0)
 		sim_fail(&ensemble->world, "a server has accepted the epoch of another ensemble");
-	if (neighbor->offers > 0 && !is_older)
+	if (neighbor->offers > 0 && !is_plain)
 		sim_fail(&ensemble->world, "a leader has offered its epoch to another ensemble");
 	sim_neighbor_release(neighbor);
 	free(neighbor);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "replica/quorum/marks.h"
+#include "replica/zab/destination.h"
 #include "t/sim/world/host.h"
 #include "t/sim/world/mail.h"
 
@@ -86,6 +87,19 @@ static bool is_reticent_with(const struct sim_host *host, int64_t sid)
 	       (host->servers && host->servers[sid - 1] && host->servers[sid - 1]->is_reticent);
 }
 
+/* The claim of a core without extensions ends with no version and no process ID. */
+static void send_with_version(struct sim_host *host, int64_t sid, struct bytes bytes)
+{
+	struct buf buf;
+
+	buf_init(&buf, SIZE_MAX);
+	buf_append(&buf, bytes.data, bytes_size(bytes) - sizeof(int32_t) - sizeof(int64_t));
+	jute_write_ustring(&buf, bytes_of_text(SIM_VERSION));
+	jute_write_long(&buf, (int64_t)DESTINATION_APACHE_PROCESS);
+	sim_mail_send(host->net->mail, host->sid, sid, buf_bytes(&buf));
+	buf_release(&buf);
+}
+
 static void notify(struct sim_host *host, const struct zab_action *action)
 {
 	struct notification notification;
@@ -100,9 +114,14 @@ static void notify(struct sim_host *host, const struct zab_action *action)
 		  notification.vote.leader, notification.vote.zxid);
 	sim_check_notified(host->check, host->sid, action->sid, &notification, host->is_serving,
 			   host->was_wiped);
-	if (is_reticent_with(host, action->sid))
-		bytes.size -= notification.rest.size;
-	sim_mail_send(host->net->mail, host->sid, action->sid, bytes);
+	if (host->is_reticent)
+		sim_mail_send(
+			host->net->mail, host->sid, action->sid,
+			bytes_of(bytes.data, bytes_size(bytes) - bytes_size(notification.rest)));
+	else if (host->has_plain_links)
+		send_with_version(host, action->sid, bytes);
+	else
+		sim_mail_send(host->net->mail, host->sid, action->sid, bytes);
 }
 
 static void listen(struct sim_host *host, bool is_master)

@@ -114,7 +114,7 @@ static void make_machines(struct sim_ensemble *ensemble)
 		} else if (!options->is_plain) {
 			disk->sync_us_max = syncs_us[prng_below(&ensemble->chance, MACHINE_KINDS)];
 			ensemble->hosts[i]->has_stalls = has_stalls;
-			ensemble->hosts[i]->is_released =
+			ensemble->hosts[i]->has_plain_links =
 				has_stalls && sim_one_in(&ensemble->chance, 3);
 		}
 	}

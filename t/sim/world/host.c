@@ -180,7 +180,7 @@ static const char *event_name(enum sim_event_type type)
 	return names[type];
 }
 
-static void hear(struct sim_host *host, const struct sim_event *event)
+static void hear(struct sim_host *host, struct sim_event *event)
 {
 	struct notification notification;
 
@@ -189,10 +189,12 @@ static void hear(struct sim_host *host, const struct sim_event *event)
 	sim_trace(host->world, host->sid, event_name(event->type), event->sid,
 		  notification.vote.leader, notification.vote.zxid);
 	sim_check_heard(host->check, host->sid, event->sid, &notification);
+	if (host->is_reticent)
+		event->bytes.size -= notification.rest.size;
 }
 
 /* What the host itself has to do with it. False: it doesn't concern the program any more. */
-static bool take(struct sim_host *host, const struct sim_event *event)
+static bool take(struct sim_host *host, struct sim_event *event)
 {
 	struct sim_link *link = event->link ? sim_host_link(host, event->link) : NULL;
 
@@ -232,12 +234,13 @@ static bool take(struct sim_host *host, const struct sim_event *event)
 static void on_event(void *data, const struct sim_event *event)
 {
 	struct sim_host *host = data;
+	struct sim_event taken = *event;
 
 	if (event->type == SIM_DISK_FAILED) {
 		sim_host_crash(host, false);
 	} else if (sim_turn_begin(host)) {
-		if (take(host, event))
-			host->program->tell(host, event);
+		if (take(host, &taken))
+			host->program->tell(host, &taken);
 		sim_turn_end(host);
 	}
 }
@@ -420,7 +423,9 @@ void sim_host_start(struct sim_host *host)
 		return; /* nothing begins any more */
 	disk->has_torn_log = false;
 	add_self(host);
-	host->config.version = host->is_reticent || host->is_released ? NULL : "simulated";
+	host->config.version = host->version ? host->version : SIM_VERSION;
+	if (host->is_reticent || host->has_plain_links)
+		host->config.version = NULL;
 	host->config.founding_id =
 		host->is_reticent
 			? 0

@@ -3,6 +3,7 @@
 
 #include <stdint.h>
 
+#include "replica/quorum/release.h"
 #include "replica/zab/zab.h"
 #include "src/base/buf.h"
 #include "t/sim/check/check.h"
@@ -60,6 +61,8 @@ struct sim_link {
 	bool is_closing;  /* a client's: the program is to be told of its end */
 };
 
+#define SIM_VERSION "zkfs " RELEASE_OLDEST_PEER "-simulated"
+
 struct sim_host {
 	const struct sim_program *program;
 	struct sim_world *world;
@@ -80,11 +83,11 @@ struct sim_host {
 	/* The ensemble has held against others' disks. Once all of it was down, nothing may tell
 	 * the two apart. */
 	bool has_met;
-	/* A server of an earlier version, or Apache's, neither tells of its disk nor hears of
-	 * others'. */
+	/* Like Apache's server, it neither tells of its disk nor hears of others'. */
 	bool is_reticent;
-	/* A released version tells of its disk, but has no extensions. */
-	bool is_released;
+	/* Its links are those of Apache's server. But it tells of its disk, so that may fail. */
+	bool has_plain_links;
+	const char *version;   /* NULL means SIM_VERSION. */
 	int64_t tree_size_max; /* Its memory holds a tree with this footprint; 0 means any. */
 	/* The syncs of its learners stand still now and then, while much is written. */
 	bool has_stalls;

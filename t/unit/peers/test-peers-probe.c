@@ -31,14 +31,16 @@ static int vote_on(struct fixture *f, int fd, uint64_t process_id)
 {
 	const struct notification vote = {.version = NOTIFICATION_VERSION,
 					  .config = bytes_of_text("")};
-	const struct claim claim = {.version = bytes_of_text("test"), .process_id = process_id};
+	const struct claim claim = {.version = bytes_of_text("zkfs 1.3.0-test"),
+				    .process_id = process_id};
 	struct buf buf;
 
 	f->frame_count = 0;
 	buf_init(&buf, 4096);
 	put_u32(&buf, 0);
 	notification_write(&buf, &vote);
-	claim_write(&buf, &claim);
+	if (process_id != 0) /* Otherwise it is Apache's server. */
+		claim_write(&buf, &claim);
 	endian_put_u32(buf.data, (uint32_t)buf.size - 4);
 	raw_send(fd, buf.data, buf.size);
 	buf_release(&buf);
@@ -270,7 +272,7 @@ static void a_member_behind_nat_is_called_once_even_if_it_reconnects(void **stat
 	close(second);
 }
 
-static void an_older_server_behind_nat_is_not_called(void **state)
+static void an_apache_server_behind_nat_is_not_called(void **state)
 {
 	int member;
 
@@ -407,7 +409,7 @@ static void failed_calls_to_the_old_address_do_not_delay_a_reconnection(void **s
 	assert_true(loop_now_ms(&f->loop) < end_ms);
 }
 
-static void an_older_server_gets_no_probe(void **state)
+static void an_apache_server_gets_no_probe(void **state)
 {
 	int member = begin(*state, 0);
 
@@ -553,14 +555,14 @@ int main(void)
 		TEST(a_replacement_without_a_probe_is_logged),
 		TEST(the_configured_address_is_called_until_it_is_reached),
 		TEST(a_member_behind_nat_is_called_once_even_if_it_reconnects),
-		TEST(an_older_server_behind_nat_is_not_called),
+		TEST(an_apache_server_behind_nat_is_not_called),
 		TEST(a_slow_call_that_gave_way_to_a_clone_is_repeated),
 		TEST(a_listener_at_the_old_address_disturbs_a_moved_member_once),
 		TEST(a_proxy_without_a_backend_disturbs_a_moved_member_once),
 		TEST(a_second_address_that_refuses_does_not_change_that),
 		TEST(a_member_whose_proxy_failed_is_called_when_a_clone_returns),
 		TEST(failed_calls_to_the_old_address_do_not_delay_a_reconnection),
-		TEST(an_older_server_gets_no_probe),
+		TEST(an_apache_server_gets_no_probe),
 		TEST(a_foreign_server_gets_no_probe),
 		TEST(only_a_probe_with_the_right_ids_is_answered),
 		TEST(a_member_is_told_whether_its_line_was_reached),

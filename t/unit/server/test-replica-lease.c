@@ -20,11 +20,11 @@ static void test_a_follower_with_a_bad_link_does_not_unseat_the_leader(void **st
 	assert_int_equal(sim_ensemble_leader(&f->cluster)->epoch, 1);
 }
 
-static void test_followers_wait_for_synclimit_beside_an_earlier_release(void **state)
+static void test_followers_wait_for_synclimit_beside_apache(void **state)
 {
 	struct fixture *f = *state;
 
-	member(f, 2)->host.is_released = true;
+	member(f, 2)->host.is_reticent = true;
 	begin(f);
 	isolate(f, f->leader);
 	cluster_run(&f->cluster, 3000);
@@ -204,11 +204,11 @@ static void test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_long
 	assert_in_range(keep_asking(f, 60000), 40000, 40500);
 }
 
-static void test_there_are_no_leases_under_an_earlier_release(void **state)
+static void test_there_are_no_leases_under_apache(void **state)
 {
 	struct fixture *f = *state;
 
-	member(f, 3)->host.is_released = true;
+	member(f, 3)->host.is_reticent = true;
 	begin(f);
 	assert_int_equal(keep_asking(f, 15000), 15000);
 }
@@ -228,7 +228,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_a_follower_with_a_bad_link_does_not_unseat_the_leader),
-		TEST(test_followers_wait_for_synclimit_beside_an_earlier_release),
+		TEST(test_followers_wait_for_synclimit_beside_apache),
 		TEST(test_a_stalled_follower_does_not_take_its_leader_for_silent),
 		TEST(test_a_follower_that_is_cut_off_closes_before_the_session_expires),
 		TEST(test_a_deposed_leader_does_so_too),
@@ -242,7 +242,7 @@ int main(void)
 		TEST(test_a_contact_that_the_leader_has_not_confirmed_renews_nothing),
 		TEST(test_a_renewal_does_not_wait_for_the_answer_to_the_last_one),
 		TEST(test_without_leases_a_deposed_leader_waits_for_synclimit_and_no_longer),
-		TEST(test_there_are_no_leases_under_an_earlier_release),
+		TEST(test_there_are_no_leases_under_apache),
 		TEST(test_leases_need_no_disk),
 	};
 

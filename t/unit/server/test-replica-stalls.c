@@ -237,7 +237,7 @@ static void test_no_ping_overtakes_without_a_lease(void **state)
 {
 	struct fixture *f = *state;
 
-	member(f, 3)->host.is_released = true;
+	member(f, 3)->host.is_reticent = true;
 	begin_patiently(f);
 	stall_quorum(f, true);
 	expect_no_overtaking(f);

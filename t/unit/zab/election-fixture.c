@@ -100,10 +100,13 @@ void say_with_claim(struct fixture *fixture, int64_t sid, enum zab_state state,
 		.version = NOTIFICATION_VERSION,
 		.config = bytes_of(fixture->members.text, fixture->members.text_size),
 	};
+	struct claim versioned = *claim;
 	struct buf rest;
 
+	if (bytes_size(claim->version) == 0)
+		versioned.version = bytes_of_text("zkfs 1.3.0-test");
 	buf_init(&rest, SIZE_MAX);
-	claim_write(&rest, claim);
+	claim_write(&rest, &versioned);
 	notification.rest = buf_bytes(&rest);
 	say_all(fixture, sid, &notification);
 	buf_release(&rest);

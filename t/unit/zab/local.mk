@@ -15,6 +15,7 @@ unit_tests += \
 	%D%/test-zab-heartbeat \
 	%D%/test-zab-leader \
 	%D%/test-zab-learner \
+	%D%/test-zab-old-peers \
 	%D%/test-zab-strangers \
 	%D%/test-zab-suspect \
 	%D%/test-zab-vectors
@@ -33,6 +34,7 @@ t_unit_zab_test_zab_digests_SOURCES = %D%/test-zab-digests.c $(zab_peers)
 t_unit_zab_test_zab_duplicate_SOURCES = %D%/test-zab-duplicate.c $(zab_peers)
 t_unit_zab_test_zab_handover_steps_SOURCES = %D%/test-zab-handover-steps.c $(zab_peers)
 t_unit_zab_test_zab_heartbeat_SOURCES = %D%/test-zab-heartbeat.c $(zab_peers)
+t_unit_zab_test_zab_old_peers_SOURCES = %D%/test-zab-old-peers.c $(zab_peers)
 t_unit_zab_test_zab_suspect_SOURCES = %D%/test-zab-suspect.c $(zab_peers)
 
 election_fixture = %D%/election-fixture.c %D%/election-fixture.h
@@ -55,6 +57,7 @@ cluster_tests += \
 	%D%/test-zab-lines \
 	%D%/test-zab-masters \
 	%D%/test-zab-memory \
+	%D%/test-zab-releases \
 	%D%/test-zab-severed \
 	%D%/test-zab-view
 t_unit_zab_test_election_world_CPPFLAGS = $(mutable)

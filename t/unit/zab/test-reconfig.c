@@ -124,10 +124,10 @@ static void members_without_reconfiguration_lead_and_follow(void **state)
 
 /* ---- who votes ---- */
 
-static void an_appointed_leader_admits_an_older_joiner_without_its_vote(void **state)
+static void an_appointed_leader_admits_an_apache_joiner_without_its_vote(void **state)
 {
 	assert_int_equal(cluster_leader(&cluster, 3), 3);
-	node(4)->is_released = true;
+	node(4)->is_reticent = true;
 	start_and_await(4, 4);
 	run_for(1000);
 	reconfigure("1 2 4");
@@ -347,7 +347,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(the_first_epoch_gives_the_configuration_its_version),
 		TEST(members_without_reconfiguration_lead_and_follow),
-		TEST(an_appointed_leader_admits_an_older_joiner_without_its_vote),
+		TEST(an_appointed_leader_admits_an_apache_joiner_without_its_vote),
 		TEST(one_that_is_to_join_follows_without_a_vote),
 		TEST(three_grow_to_five_and_bear_two_losses),
 		TEST(five_shrink_to_three_and_bear_one_loss),

@@ -29,7 +29,7 @@ static struct server server_at(int index)
 		.is_member = standing == ZAB_MEMBER,
 		.is_damaged = standing == ZAB_DAMAGED || standing == ZAB_LOGLESS,
 		.is_alone = standing == ZAB_ALONE || standing == ZAB_FORMING,
-		.is_foreign = conditions & RIGHTS_FOREIGN,
+		.is_foreign = conditions & (RIGHTS_FOREIGN | RIGHTS_UNSUPPORTED),
 		.is_suspect = conditions & RIGHTS_SUSPECT,
 		.is_disputed = conditions & RIGHTS_DISPUTED,
 		.is_contradicted = conditions & RIGHTS_CONTRADICTED,
@@ -154,7 +154,9 @@ static void status_has_words_for_each_server_without_a_vote(void **state)
 		expect(&s, words.obstacle != NULL, s.rights.vote == RIGHTS_NEVER_VOTES);
 		if (s.rights.group == RIGHTS_GROUP_UNCONFIRMED)
 			assert_non_null(s.rights.data);
-		if (s.is_foreign)
+		if (s.conditions & RIGHTS_UNSUPPORTED)
+			expect(&s, words.state, ENSEMBLE_UNSUPPORTED);
+		else if (s.is_foreign)
 			expect(&s, words.state, ENSEMBLE_FOREIGN);
 		else if (s.standing == ZAB_EMPTY)
 			expect(&s, words.state, ENSEMBLE_EMPTY);

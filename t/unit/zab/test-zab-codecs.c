@@ -8,6 +8,7 @@
 #include "replica/quorum/members.h"
 #include "replica/quorum/notification.h"
 #include "replica/quorum/packet.h"
+#include "replica/quorum/release.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/zk/jute.h"
@@ -244,20 +245,22 @@ static void a_learner_of_3_4_sends_no_config_version(void **state)
 	assert_int_equal(zab_learner_info_read(BYTES_NULL, &info), -EBADMSG);
 }
 
-static void a_destination_is_read_whole_or_not_at_all(void **state)
+static void an_incomplete_extension_is_unsupported(void **state)
 {
 	const struct zab_learner_info sent = {
-		.version = bytes_of_text("1"), .process_id = 5, .destination = {6, 7}};
+		.version = bytes_of_text("zkfs 1.3.0"), .process_id = 5, .destination = {6, 7}};
 	struct zab_learner_info info;
 	struct buf buf;
 
 	buf_init(&buf, 128);
 	zab_learner_info_write(&buf, &sent);
-	for (size_t size = 20; size <= buf.size; size++) {
+	for (size_t size = 24; size <= buf.size; size++) {
 		assert_int_equal(zab_learner_info_read(first(buf_bytes(&buf), size), &info), 0);
 		assert_false(info.wants_heartbeats);
-		assert_int_equal(info.process_id, size == buf.size ? 5 : 0);
+		/* 1.3.0 may omit trunc_floor. */
+		assert_int_equal(release_is_unsupported(info.version), size < buf.size - 8);
 	}
+	assert_int_equal(info.process_id, 5);
 	assert_int_equal(info.destination.ensemble_id, 6);
 	assert_int_equal(info.destination.process_id, 7);
 	buf_release(&buf);
@@ -742,7 +745,7 @@ int main(void)
 		cmocka_unit_test(ids_are_bounded_as_a_whole),
 		cmocka_unit_test(names_are_those_of_the_protocol),
 		cmocka_unit_test(a_learner_of_3_4_sends_no_config_version),
-		cmocka_unit_test(a_destination_is_read_whole_or_not_at_all),
+		cmocka_unit_test(an_incomplete_extension_is_unsupported),
 		cmocka_unit_test(data_that_is_too_short_is_refused),
 		cmocka_unit_test(captured_notifications_are_read_and_written_to_the_same_bytes),
 		cmocka_unit_test(fields_are_where_java_has_them),

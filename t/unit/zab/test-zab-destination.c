@@ -8,7 +8,7 @@
 /* Server 3 leads each ensemble that has all of its voters. */
 enum { FOLLOWER = 1, LEADER = 3, OBSERVER = 4, QUIET_MS = 20000, VISITS_MAX = 12 };
 
-enum version { CURRENT, RELEASED, APACHE, VERSION_COUNT };
+enum version { CURRENT, APACHE, VERSION_COUNT };
 
 static struct sim_neighbor neighbor;
 static struct sim_ensemble *const other = &neighbor.ensemble;
@@ -33,7 +33,6 @@ static struct sim_host *foreign(int64_t sid)
 
 static void set_version(struct sim_host *host, enum version version)
 {
-	host->is_released = version == RELEASED;
 	host->is_reticent = version == APACHE;
 }
 
@@ -173,9 +172,9 @@ static void a_new_ensemble_gets_nothing_from_its_neighbor(void **state)
 	assert_comes_back(FOLLOWER, "");
 }
 
-static void a_leader_refuses_an_older_learner_with_a_members_number(void **state)
+static void a_leader_refuses_an_apache_learner_with_a_members_number(void **state)
 {
-	begin(RELEASED, CURRENT);
+	begin(APACHE, CURRENT);
 	crash(FOLLOWER);
 	assert_stores_nothing(FOLLOWER);
 	assert_int_equal(times_said(FOLLOWER, "another ensemble"), 0); /* It got no LEADERINFO. */
@@ -270,7 +269,7 @@ static void hear_foreign_vote(int64_t to, int64_t from)
 		.current_epoch = 1,
 		.logged = 0x100000001,
 		.identity.id = 77,
-		.version = bytes_of_text("1"),
+		.version = bytes_of_text(SIM_VERSION),
 		.process_id = 78,
 	};
 	struct buf bytes;
@@ -362,11 +361,11 @@ static void an_observer_skips_a_master_whose_vote_was_foreign(void **state)
 
 /* ---- right addresses ---- */
 
-static void upgrades_and_downgrades_cause_no_refusal(void **state)
+static void migrations_in_both_directions_cause_no_refusal(void **state)
 {
-	static const enum version versions[] = {CURRENT, APACHE, CURRENT, RELEASED};
+	static const enum version versions[] = {CURRENT, APACHE, CURRENT};
 
-	begin(RELEASED, CURRENT);
+	begin(APACHE, CURRENT);
 	for (size_t i = 0; i < sizeof(versions) / sizeof(versions[0]); i++)
 		for (int64_t sid = 1; sid <= OBSERVER; sid++) {
 			crash(sid);
@@ -526,11 +525,11 @@ static void a_new_history_at_the_right_address_is_reported_as_such(void **state)
 	assert_true(advises(OBSERVER, "another history"));
 }
 
-/* ---- older learners whose vote the leader has not heard ---- */
+/* ---- Apache's learners whose vote the leader has not heard ---- */
 
-static void an_older_learner_does_not_replace_a_voter_that_is_down(void **state)
+static void an_apache_learner_does_not_replace_a_voter_that_is_down(void **state)
 {
-	begin(RELEASED, CURRENT);
+	begin(APACHE, CURRENT);
 	sim_ensemble_crash(other);
 	run_for(1000);
 	sim_host_start(foreign(LEADER));
@@ -544,7 +543,7 @@ static void an_older_learner_does_not_replace_a_voter_that_is_down(void **state)
 }
 
 /* The vote has no claim, as that of an Apache server. */
-static void hear_older_vote(int64_t to, int64_t from)
+static void hear_apache_vote(int64_t to, int64_t from)
 {
 	const struct notification notification = {
 		.state = from == LEADER ? ZAB_LEADING : ZAB_FOLLOWING,
@@ -563,7 +562,7 @@ static void hear_older_vote(int64_t to, int64_t from)
 	buf_release(&bytes);
 }
 
-static void the_link_of_an_older_voter_waits_for_a_late_vote(void **state)
+static void the_link_of_an_apache_voter_waits_for_a_late_vote(void **state)
 {
 	struct sim_obstacles obstacles = {0};
 
@@ -578,11 +577,11 @@ static void the_link_of_an_older_voter_waits_for_a_late_vote(void **state)
 	set_version(node(FOLLOWER), APACHE);
 	start(FOLLOWER);
 	run_for(300);
-	hear_older_vote(FOLLOWER, LEADER);
+	hear_apache_vote(FOLLOWER, LEADER);
 	run_for(20);
 	assert_int_equal(node(FOLLOWER)->state, ZAB_FOLLOWING);
 	assert_false(node(FOLLOWER)->is_serving);
-	hear_older_vote(LEADER, FOLLOWER);
+	hear_apache_vote(LEADER, FOLLOWER);
 	run_for(20);
 	assert_true(node(FOLLOWER)->is_serving);
 }
@@ -595,7 +594,7 @@ int main(void)
 		cmocka_unit_test(a_learner_notices_unless_both_leaders_are_apache),
 		OF_TWO(two_ensembles_without_ids_stay_apart),
 		OF_TWO(a_new_ensemble_gets_nothing_from_its_neighbor),
-		OF_TWO(a_leader_refuses_an_older_learner_with_a_members_number),
+		OF_TWO(a_leader_refuses_an_apache_learner_with_a_members_number),
 		OF_TWO(a_leader_in_discovery_does_not_count_a_foreign_learner),
 		OF_TWO(a_misdirected_voter_leads_if_the_quorum_needs_it),
 		OF_TWO(an_observer_follows_no_foreign_master),
@@ -606,7 +605,7 @@ int main(void)
 		OF_TWO(a_foreign_voter_is_reported_once),
 		OF_TWO(a_server_names_the_line_of_a_leader_that_does_not_answer),
 		OF_TWO(an_observer_skips_a_master_whose_vote_was_foreign),
-		OF_TWO(upgrades_and_downgrades_cause_no_refusal),
+		OF_TWO(migrations_in_both_directions_cause_no_refusal),
 		OF_TWO(a_learner_follows_at_once_if_its_leader_has_only_restarted),
 		OF_TWO(a_handover_does_not_rely_on_an_outdated_vote),
 		OF_TWO(an_id_without_a_transaction_does_not_bind),
@@ -616,8 +615,8 @@ int main(void)
 		OF_TWO(a_foreign_master_is_refused_without_an_id),
 		OF_TWO(the_advice_on_an_address_ends_with_the_misses),
 		OF_TWO(a_new_history_at_the_right_address_is_reported_as_such),
-		OF_TWO(an_older_learner_does_not_replace_a_voter_that_is_down),
-		OF_TWO(the_link_of_an_older_voter_waits_for_a_late_vote),
+		OF_TWO(an_apache_learner_does_not_replace_a_voter_that_is_down),
+		OF_TWO(the_link_of_an_apache_voter_waits_for_a_late_vote),
 	};
 
 	return cmocka_run_group_tests_name("zab-destination", tests, NULL, NULL);

@@ -12,7 +12,7 @@ static zxid_t connect_as(zab_link_t link, uint64_t process_id)
 	const struct zab_learner_info info = {
 		.sid = SID,
 		.protocol_version = ZAB_PROTOCOL_VERSION,
-		.version = bytes_of_text("test"),
+		.version = bytes_of_text(PEER_VERSION),
 		.process_id = process_id,
 	};
 	bool is_voter = members_is_voter(&rig.config.members, SID);
@@ -145,8 +145,9 @@ static void vote_from(int64_t sid, uint64_t process_id)
 {
 	const struct notification vote = {.version = NOTIFICATION_VERSION,
 					  .config = bytes_of_text("")};
-	const struct claim claim = {
-		.standing = ZAB_EMPTY, .version = bytes_of_text("test"), .process_id = process_id};
+	const struct claim claim = {.standing = ZAB_EMPTY,
+				    .version = bytes_of_text(PEER_VERSION),
+				    .process_id = process_id};
 	struct buf buf;
 
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);

@@ -365,7 +365,7 @@ static void a_learner_follows_no_target_without_a_vote(void **state)
 	assert_int_equal(status().leader, 3);
 }
 
-static void a_core_that_acts_as_an_old_release_knows_no_handovers(void **state)
+static void a_core_that_acts_as_apache_knows_no_handovers(void **state)
 {
 	configure(THREE);
 	rig.config.version = NULL;
@@ -406,7 +406,7 @@ int main(void)
 		peers_test(a_follower_with_a_disputed_or_slow_tree_declines),
 		peers_test(a_follower_accepts_when_its_disk_has_written),
 		peers_test(a_learner_follows_no_target_without_a_vote),
-		peers_test(a_core_that_acts_as_an_old_release_knows_no_handovers),
+		peers_test(a_core_that_acts_as_apache_knows_no_handovers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -137,7 +137,7 @@ static void it_is_refused_for_who_cannot_lead(void **state)
 	assert_refused(3, 1, "server 1 is not in sync: it is unreachable");
 }
 
-static void an_older_server_cannot_take_over_but_finds_the_new_leader(void **state)
+static void an_apache_server_cannot_take_over_but_finds_the_new_leader(void **state)
 {
 	node(2)->is_reticent = true;
 	begin();
@@ -147,7 +147,7 @@ static void an_older_server_cannot_take_over_but_finds_the_new_leader(void **sta
 	assert_int_equal(cluster_leader(&cluster, 3), 1);
 }
 
-static void older_servers_must_not_be_needed_for_the_quorum(void **state)
+static void apache_servers_must_not_be_needed_for_the_quorum(void **state)
 {
 	for (int64_t sid = 2; sid <= 4; sid++)
 		node(sid)->is_reticent = true;
@@ -166,8 +166,8 @@ int main(void)
 		cmocka_unit_test(a_crash_at_any_moment_loses_nothing),
 		WITH(set_up, a_follower_that_comes_late_does_not_wait_for_a_dead_target),
 		WITH(set_up_observer, it_is_refused_for_who_cannot_lead),
-		WITH(set_up, an_older_server_cannot_take_over_but_finds_the_new_leader),
-		WITH(set_up_five, older_servers_must_not_be_needed_for_the_quorum),
+		WITH(set_up, an_apache_server_cannot_take_over_but_finds_the_new_leader),
+		WITH(set_up_five, apache_servers_must_not_be_needed_for_the_quorum),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,4 @@
 /* Server lines that a member can't read, and lines with TLS ports that its copy lacks. */
-#include "replica/zab/secure_lines.h"
 #include "src/zk/jute.h"
 #include "src/zk/opcode.h"
 #include "t/unit/zab/zab-peers.h"
@@ -175,58 +174,6 @@ static void a_follower_keeps_the_tls_ports_that_its_leader_lacks(void **state)
 	assert_true(has_lines(FULL));
 }
 
-/* ---- old servers ---- */
-
-static void admit_release(int64_t sid, const char *version)
-{
-	const struct zab_learner_info info = {.sid = sid,
-					      .protocol_version = ZAB_PROTOCOL_VERSION,
-					      .version = bytes_of_text(version)};
-	struct buf data;
-
-	zab_link_accepted(rig.zab, sid);
-	buf_init(&data, SIZE_MAX);
-	zab_learner_info_write(&data, &info);
-	tell_data(sid, ZAB_FOLLOWERINFO, zxid_make(2, 0), &data);
-}
-
-/* The server that prevents a reconfig to these lines, or 0. */
-static int64_t objector(const char *lines)
-{
-	struct members members;
-	int64_t sid = 0;
-
-	assert_int_equal(members_parse(bytes_of_text(lines), &members), 0);
-	if (!secure_lines_find_old_server(rig.zab, &members, &sid))
-		sid = 0;
-	members_release(&members);
-	return sid;
-}
-
-static void an_old_server_prevents_the_first_tls_port(void **state)
-{
-	begin(THREE OWN);
-	lead(2);
-	admit_release(3, "zkfs 1.3.0-release");
-	admit_release(4, "zkfs 2.0.0-later");
-	admit_release(5, "zkfs 1.20.0-later");
-	assert_int_equal(objector(FULL), 0);
-	admit_release(6, "zkfs 1.2.0-release");
-	assert_int_equal(objector(FULL), 6);
-	assert_int_equal(objector(STRIPPED), 0);
-}
-
-static void with_tls_lines_an_old_server_can_only_be_removed(void **state)
-{
-	begin(FULL OWN);
-	lead(2);
-	admit_release(3, "zkfs 1.1.0-release");
-	admit_release(4, "zkfs 1.1.0-release");
-	assert_int_equal(objector("server.1=h1:1:2;;4\n" VOTER(2)), 0);
-	assert_int_equal(objector(FULL VOTER(5)), 3);
-	assert_int_equal(objector("server.1=h1:1:2;;4\n" VOTER(4)), 4);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -240,8 +187,6 @@ int main(void)
 		peers_test(a_vote_does_not_stop_a_server_that_serves),
 		peers_test(a_leader_takes_the_tls_ports_from_a_member),
 		peers_test(a_follower_keeps_the_tls_ports_that_its_leader_lacks),
-		peers_test(an_old_server_prevents_the_first_tls_port),
-		peers_test(with_tls_lines_an_old_server_can_only_be_removed),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

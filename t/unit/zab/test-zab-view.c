@@ -87,7 +87,7 @@ static void a_new_ensemble_is_healthy_and_nobody_lags(void **state)
 	assert_false(member(4)->is_voter);
 	for (int64_t sid = 1; sid <= 4; sid++) {
 		assert_int_equal(member(sid)->lag, 0);
-		assert_string_equal(member(sid)->version, "simulated");
+		assert_string_equal(member(sid)->version, SIM_VERSION);
 	}
 }
 

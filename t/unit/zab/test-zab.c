@@ -105,7 +105,7 @@ static void test_uncommitted_tail_is_cut(void **state)
 }
 
 /* Return how many snapshots the old leader has needed. */
-static unsigned rejoin_a_newer_epoch(bool is_released)
+static unsigned rejoin_a_newer_epoch(bool is_apache)
 {
 	int64_t old = begin();
 	int64_t leader;
@@ -113,7 +113,7 @@ static unsigned rejoin_a_newer_epoch(bool is_released)
 	propose(old, "a");
 	leader = lose_leader_with_a_tail(old);
 	propose(leader, "b");
-	node(old)->is_released = is_released;
+	node(old)->is_reticent = is_apache;
 	start(old);
 	cluster_await(&cluster, 3);
 	assert_all_applied("a b");
@@ -127,7 +127,7 @@ static void test_uncommitted_tail_beside_a_newer_epoch_is_cut(void **state)
 	assert_int_equal(rejoin_a_newer_epoch(false), 0);
 }
 
-static void test_older_release_with_such_a_tail_gets_a_snapshot(void **state)
+static void test_apache_with_such_a_tail_gets_a_snapshot(void **state)
 {
 	assert_int_equal(rejoin_a_newer_epoch(true), 1);
 }
@@ -604,7 +604,7 @@ int main(void)
 		zab_test(test_follower_that_restarts_gets_a_diff),
 		zab_test(test_uncommitted_tail_is_cut),
 		zab_test(test_uncommitted_tail_beside_a_newer_epoch_is_cut),
-		zab_test(test_older_release_with_such_a_tail_gets_a_snapshot),
+		zab_test(test_apache_with_such_a_tail_gets_a_snapshot),
 		zab_test(test_tail_that_a_quorum_logged_is_committed_by_the_next_leader),
 		zab_test(test_follower_beyond_the_window_gets_a_snapshot),
 		zab_test(test_proposals_go_on_while_a_snapshot_is_on_its_way),

@@ -211,7 +211,7 @@ void configure(const char *server_lines)
 		.disk = {.accepted_epoch = 2, .current_epoch = 2, .committed_zxid = LOG_END}};
 	zab_config_init(&rig.config);
 	rig.config.myid = SELF;
-	rig.config.version = "test";
+	rig.config.version = PEER_VERSION;
 	rig.config.tick_ms = 2 * (msec_t)PING_MS;
 	rig.config.init_limit = rig.config.sync_limit = 1000;
 	assert_int_equal(members_parse(bytes_of_text(server_lines), &rig.config.members), 0);
@@ -264,7 +264,7 @@ void admit_at(int64_t sid, int flags, zxid_t last_zxid)
 	const struct zab_learner_info info = {
 		.sid = sid,
 		.protocol_version = ZAB_PROTOCOL_VERSION,
-		.version = bytes_of_text(flags & PEER_APACHE ? "" : "test"),
+		.version = bytes_of_text(flags & PEER_APACHE ? "" : PEER_VERSION),
 		.wants_heartbeats = !(flags & PEER_APACHE),
 		.trunc_floor = record.trunc_floor,
 	};

@@ -26,6 +26,8 @@
 #define LOG_END   ((zxid_t)0x200000002)
 #define NEW_EPOCH ((zxid_t)0x300000000)
 
+#define PEER_VERSION "zkfs 1.3.0-test"
+
 enum { SELF = 1, PING_MS = 1000 };
 
 /* These flags say how a learner differs from a follower of this release. */
