@@ -485,8 +485,7 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	if (!error)
 		error = adopt_copy(store, ret_error);
 	if (!error && store->tree.db.format != STORE_TREE_FORMAT && !store->keeps_format)
-		error = store_convert_tree(&store->tree, &store->dir, store->generation,
-					   STORE_TREE_FORMAT, ret_error);
+		error = store_convert_tree(&store->tree, &store->dir, store->generation, ret_error);
 	if (error)
 		free(recovered.segments);
 	else

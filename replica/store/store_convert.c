@@ -6,9 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/store/data_dir.h"
-#include "replica/store/store_state.h"
-#include "replica/store/store_tree_schema.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -31,66 +28,6 @@ struct copy {
 	struct error why;
 };
 
-/* ---- writing format 1 ---- */
-
-static int insert_znode(struct store_db *db, sqlite3_stmt *insert, const struct tree_row *row,
-			struct bytes acl, struct error *ret_error)
-{
-	const struct znode_stat *stat = &row->stat;
-	const int64_t numbers[] = {
-		stat->czxid,           stat->mzxid,
-		stat->pzxid,           stat->ctime,
-		stat->mtime,           stat->version,
-		stat->cversion,        stat->aversion,
-		stat->ephemeral_owner, store_row_checksum(row, acl),
-	};
-
-	store_bind_text(insert, 1, row->path);
-	store_bind_bytes(insert, 2, row->data);
-	store_bind_bytes(insert, 3, acl);
-	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++)
-		store_bind_number(insert, 4 + (int)i, numbers[i]);
-	return store_db_step(db, insert, ret_error);
-}
-
-static int insert_session(struct store_db *db, sqlite3_stmt *insert,
-			  const struct store_change *change, struct error *ret_error)
-{
-	store_bind_number(insert, 1, change->session_id);
-	store_bind_number(insert, 2, change->timeout_ms);
-	store_bind_number(insert, 3,
-			  store_session_checksum(change->session_id, change->timeout_ms));
-	return store_db_step(db, insert, ret_error);
-}
-
-static int write_format_1(struct store_db *db, const struct store_writeout *batch,
-			  struct error *ret_error)
-{
-	sqlite3_stmt *znode = NULL, *session = NULL;
-	int error = store_db_run(db, "begin", ret_error);
-
-	if (!error)
-		error = store_db_prepare(
-			db, "insert into znode values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-			&znode, ret_error);
-	if (!error)
-		error = store_db_prepare(db, "insert into session values (?, ?, ?)", &session,
-					 ret_error);
-	for (size_t i = 0; !error && i < batch->count; i++) {
-		const struct store_change *change = &batch->changes[i];
-		const struct tree_row row = store_change_row(batch, change);
-
-		error = change->type == TREE_SESSION_PUT
-				? insert_session(db, session, change, ret_error)
-				: insert_znode(db, znode, &row, store_change_acl(batch, change),
-					       ret_error);
-	}
-	/* Both repeat the result of their last step. */
-	(void)sqlite3_finalize(znode);
-	(void)sqlite3_finalize(session);
-	return error ? error : store_db_run(db, "commit", ret_error);
-}
-
 /* ---- the copy ---- */
 
 static void report_progress(struct copy *copy)
@@ -106,9 +43,7 @@ static void report_progress(struct copy *copy)
 
 static int write_batch(struct copy *copy)
 {
-	copy->error = copy->to.db.format == STORE_TREE_FORMAT
-			      ? store_tree_write(&copy->to, copy->batch, &copy->why)
-			      : write_format_1(&copy->to.db, copy->batch, &copy->why);
+	copy->error = store_tree_write(&copy->to, copy->batch, &copy->why);
 	if (!copy->error)
 		copy->row_count += (int64_t)copy->batch->count;
 	store_writeout_free(copy->batch);
@@ -171,14 +106,10 @@ static int copy_permissions(const char *from, const char *to, struct error *ret_
 
 /* The copy is durable and closed when this returns. The count is set after a failure too. */
 static int make_copy(struct store_tree_db *from, const struct store_dir *dir, const char *path,
-		     int format, int64_t *ret_row_count, struct error *ret_error)
+		     int64_t *ret_row_count, struct error *ret_error)
 {
 	struct copy copy = {.from = from, .reported_ms = msec_monotonic()};
-	/* store_tree_write adds up the head itself. */
-	const struct store_tree_head head =
-		format == STORE_TREE_FORMAT ? (struct store_tree_head){.zxid = from->head.zxid}
-					    : from->head;
-	int error = store_tree_make_at(dir, path, format, &head, ret_error);
+	int error = store_tree_make_at(dir, path, from->head.zxid, ret_error);
 
 	if (!error)
 		error = copy_permissions(from->db.path, path, ret_error);
@@ -215,7 +146,7 @@ static int replace(struct store_tree_db *tree, const struct store_dir *dir, cons
 
 /* The copy may be larger than the original, so the part that was written is extrapolated. */
 static int explain_no_space(const char *path, const char *made, int64_t copied, int64_t total,
-			    int format, struct error *ret_error)
+			    struct error *ret_error)
 {
 	char *wal = mem_printf("%s-wal", path);
 	size_t size = disk_file_size(path) + disk_file_size(wal);
@@ -226,11 +157,12 @@ static int explain_no_space(const char *path, const char *made, int64_t copied, 
 	return error_set(ret_error, -ENOSPC,
 			 "%s can't be converted to format %d: no space left on the disk; the data "
 			 "is unchanged, and the conversion needs about %zu MiB of free space",
-			 path, format, ((size > extrapolated ? size : extrapolated) >> 20) + 1);
+			 path, STORE_TREE_FORMAT,
+			 ((size > extrapolated ? size : extrapolated) >> 20) + 1);
 }
 
 int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,
-		       int format, struct error *ret_error)
+		       struct error *ret_error)
 {
 	char *made = store_dir_new_tree(dir);
 	char *path = store_dir_tree(dir, generation);
@@ -239,58 +171,23 @@ int store_convert_tree(struct store_tree_db *tree, const struct store_dir *dir, 
 	int error;
 
 	log_info("store", "converting %s from format %d to format %d: %" PRId64 " rows", path,
-		 tree->db.format, format, total);
+		 tree->db.format, STORE_TREE_FORMAT, total);
 	error = store_db_begin_writing(&tree->db, ret_error);
 	if (!error)
 		error = store_tree_finish_resync(tree, ret_error);
 	if (!error)
-		error = make_copy(tree, dir, made, format, &copied, ret_error);
+		error = make_copy(tree, dir, made, &copied, ret_error);
 	if (!error)
 		error = replace(tree, dir, made, path, ret_error);
 	if (error == -ENOSPC)
-		error = explain_no_space(path, made, copied, total, format, ret_error);
+		error = explain_no_space(path, made, copied, total, ret_error);
 	if (error)
 		(void)store_dir_remove(dir, made, &ignored); /* or the next start removes it */
 	if (!error)
 		error = store_tree_open(tree, dir, generation, ret_error);
 	if (!error)
-		log_info("store", "the tree has format %d now", format);
+		log_info("store", "the tree has format %d now", STORE_TREE_FORMAT);
 	free(made);
 	free(path);
-	return error;
-}
-
-/* ---- the way back ---- */
-
-static int check_store_exists(const char *data_dir, struct error *ret_error)
-{
-	char *databases = data_dir_databases(data_dir);
-	int error = 0;
-
-	if (!disk_exists_in(databases, "state.db"))
-		error = error_set(ret_error, -ENOENT,
-				  "there is no data to convert: %s/state.db is missing", databases);
-	free(databases);
-	return error;
-}
-
-int store_downgrade(const struct store_options *options, struct error *ret_error)
-{
-	struct store_tree_db tree = {0};
-	struct store_state_row state;
-	struct store_dir dir;
-	int error = check_store_exists(options->data_dir, ret_error);
-
-	if (error)
-		return error;
-	error = store_dir_open(&dir, options, ret_error);
-	if (!error)
-		error = store_state_read(&dir, &state, ret_error);
-	if (!error)
-		error = store_tree_recover(&tree, &dir, state.generation, ret_error);
-	if (!error && tree.db.format != STORE_FORMAT)
-		error = store_convert_tree(&tree, &dir, state.generation, STORE_FORMAT, ret_error);
-	store_tree_close(&tree);
-	store_dir_close(&dir);
 	return error;
 }

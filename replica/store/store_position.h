@@ -16,7 +16,7 @@
  *
  * A program that copies a running server may read this file later than the log, which then looks
  * shortened. The birth time tells such a copy from the original (store_birth.h).
- * zkfsd 1.2.0 reads and writes only the first line.
+ * A file that 1.2.0 has stored has only the first line.
  */
 #define STORE_POSITION_FILE "last-logged"
 

@@ -15,7 +15,6 @@
 #include "src/base/mem.h"
 
 enum {
-	FORMAT_1_PAGE_SIZE = 8192,
 	/* The bounds of the WAL's length at which a checkpoint is worthwhile. */
 	CHECKPOINT_FRAMES_MIN = (8 << 20) / STORE_TREE_PAGE_SIZE,
 	CHECKPOINT_FRAMES_MAX = (64 << 20) / STORE_TREE_PAGE_SIZE,
@@ -100,20 +99,15 @@ uint32_t store_head_checksum(const struct store_tree_head *head)
 /* ---- opening ---- */
 
 /* With auto_vacuum, each commit moves the last pages into free ones, and the file can shrink. */
-int store_tree_make_at(const struct store_dir *dir, const char *path, int format,
-		       const struct store_tree_head *head, struct error *ret_error)
+int store_tree_make_at(const struct store_dir *dir, const char *path, zxid_t zxid,
+		       struct error *ret_error)
 {
-	bool is_current = format == STORE_TREE_FORMAT;
-	const struct store_db_layout layout = {
-		.format = format,
-		.page_size = is_current ? STORE_TREE_PAGE_SIZE : FORMAT_1_PAGE_SIZE,
-		.shrinks = is_current,
-	};
-	char *schema = mem_printf(
-		"%s" STORE_SCHEMA_COMMON "insert into tree values "
-		"(1, %" PRId64 ", %" PRId64 ", %" PRId64 ", %" PRId64 ", %" PRIu32 ")",
-		is_current ? STORE_SCHEMA_3 : STORE_SCHEMA_1, head->zxid, (int64_t)head->digest,
-		head->row_count, (int64_t)head->checksum_sum, store_head_checksum(head));
+	static const struct store_db_layout layout = {
+		.format = STORE_TREE_FORMAT, .page_size = STORE_TREE_PAGE_SIZE, .shrinks = true};
+	const struct store_tree_head head = {.zxid = zxid};
+	char *schema = mem_printf(STORE_SCHEMA "insert into tree values "
+					       "(1, %" PRId64 ", 0, 0, 0, %" PRIu32 ")",
+				  zxid, store_head_checksum(&head));
 	int error = store_db_make_as(dir->vfs, path, &layout, schema, ret_error);
 
 	free(schema);
@@ -123,10 +117,9 @@ int store_tree_make_at(const struct store_dir *dir, const char *path, int format
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
 		    struct error *ret_error)
 {
-	const struct store_tree_head head = {.zxid = base_zxid};
 	char *made = store_dir_new_tree(dir);
 	char *path = store_dir_tree(dir, generation);
-	int error = store_tree_make_at(dir, made, STORE_TREE_FORMAT, &head, ret_error);
+	int error = store_tree_make_at(dir, made, base_zxid, ret_error);
 
 	if (!error)
 		error = store_db_rename(made, path, dir->data_fd, ret_error);

@@ -38,9 +38,9 @@ enum { STORE_TREE_NOT_WHOLE = -1 };
 int store_tree_make(const struct store_dir *dir, uint32_t generation, zxid_t base_zxid,
 		    struct error *ret_error);
 
-/* Make a tree of format 1 or the current one, with that head and no row. The caller renames it. */
-int store_tree_make_at(const struct store_dir *dir, const char *path, int format,
-		       const struct store_tree_head *head, struct error *ret_error);
+/* Make a tree at that zxid, without a row. The caller renames it. */
+int store_tree_make_at(const struct store_dir *dir, const char *path, zxid_t zxid,
+		       struct error *ret_error);
 
 /* Opens it and reads the head. */
 int store_tree_open(struct store_tree_db *tree, const struct store_dir *dir, uint32_t generation,

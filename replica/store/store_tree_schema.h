@@ -57,7 +57,7 @@ enum {
 	"select " columns " from node where id = ?1 * 256 and czxid is null and path = ?2 "        \
 	"union all select " columns " from node where czxid = ?1 and path = ?2"
 
-#define STORE_SCHEMA_3                                                                             \
+#define STORE_SCHEMA                                                                               \
 	"create table node ("                                                                      \
 	"id integer primary key, czxid integer, mzxid integer, pzxid integer, ctime integer, "     \
 	"mtime integer, version integer, cversion integer, aversion integer, "                     \
@@ -68,17 +68,7 @@ enum {
 	"create table acl ("                                                                       \
 	"id integer primary key, crc integer not null unique, uses integer not null, "             \
 	"entries blob not null); "                                                                 \
-	"create view znode (" STORE_ZNODE_COLUMNS ") as select " STORE_NODE_COLUMNS " from node; "
-
-#define STORE_SCHEMA_1                                                                             \
-	"create table znode ("                                                                     \
-	"path text not null, data blob, acl blob, czxid integer not null, "                        \
-	"mzxid integer not null, pzxid integer not null, ctime integer not null, "                 \
-	"mtime integer not null, version integer not null, cversion integer not null, "            \
-	"aversion integer not null, ephemeral_owner integer not null, "                            \
-	"checksum integer not null, primary key (czxid, path)) without rowid; "
-
-#define STORE_SCHEMA_COMMON                                                                        \
+	"create view znode (" STORE_ZNODE_COLUMNS ") as select " STORE_NODE_COLUMNS " from node; " \
 	"create table session ("                                                                   \
 	"id integer primary key, timeout_ms integer not null, checksum integer not null); "        \
 	"create table tree ("                                                                      \

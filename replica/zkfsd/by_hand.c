@@ -19,10 +19,8 @@
 #include "replica/data/salvage.h"
 #include "replica/data/takeover.h"
 #include "replica/data/verify.h"
-#include "replica/history/undo_log_life.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/store_backup.h"
-#include "replica/store/store_convert.h"
 #include "replica/store/store_replace.h"
 #include "replica/system/process.h"
 #include "replica/zkfsd/run_as.h"
@@ -431,36 +429,7 @@ int by_hand_export(const char *dir, const char *config_file)
 	return run(export, (struct arguments){.dir = dir}, config_file);
 }
 
-/* ---- downgrade ---- */
-
-static int downgrade_dirs(const char *data_dir, const char *log_dir, struct error *ret_error)
-{
-	const struct store_options options = {.data_dir = data_dir, .log_dir = log_dir};
-	char *databases;
-	int error;
-
-	if (store_replace_is_pending(data_dir))
-		return error_set(ret_error, -EBUSY, "%s can't be converted during a restore",
-				 data_dir);
-	log_set_level(LOG_LEVEL_INFO); /* for the progress */
-	error = store_downgrade(&options, ret_error);
-	if (error)
-		return error;
-	printf("zkfsd 0.1.0 can read %s now. This zkfsd converts it again if it starts there.\n",
-	       data_dir);
-	/* That release would never remove the old values. */
-	databases = data_dir_databases(data_dir);
-	if (undo_log_remove_files(databases))
-		printf("The history of changes was removed.\n");
-	free(databases);
-	return 0;
-}
-
-static int downgrade(const struct config *config, const struct arguments *arguments,
-		     struct error *ret_error)
-{
-	return downgrade_dirs(config->data_dir, config->data_log_dir, ret_error);
-}
+/* ---- mark-current ---- */
 
 static int mark_current(const struct config *config, const struct arguments *arguments,
 			struct error *ret_error)
@@ -478,17 +447,4 @@ static int mark_current(const struct config *config, const struct arguments *arg
 int by_hand_mark_current(const char *config_file)
 {
 	return run(mark_current, (struct arguments){0}, config_file);
-}
-
-int by_hand_downgrade(const char *name)
-{
-	struct error why = {0};
-	struct stat status;
-
-	if (stat(name, &status) < 0 || !S_ISDIR(status.st_mode))
-		return run(downgrade, (struct arguments){0}, name);
-	if (downgrade_dirs(name, name, &why) == 0)
-		return 0;
-	fprintf(stderr, "zkfsd: %s\n", why.text);
-	return STATUS_REFUSED;
 }

@@ -18,7 +18,6 @@
  *	zkfsd --restore SOURCE zoo.cfg	start a new history from a backup or a snapshot
  *	zkfsd --recover zoo.cfg		start a new history from this server's data (source NULL)
  *	zkfsd --mark-current zoo.cfg	let a member vote although its directory was moved
- *	zkfsd --downgrade zoo.cfg	convert the tree to format 1; also for a directory
  *
  * Each says what it did, or why it didn't, and returns the exit status: 0, or 2.
  */
@@ -27,7 +26,6 @@ int by_hand_salvage(const char *dir, const char *name); /* zoo.cfg, or a data di
 int by_hand_import(const char *dir, const char *config_file);
 int by_hand_export(const char *dir, const char *config_file);
 int by_hand_mark_current(const char *config_file);
-int by_hand_downgrade(const char *name);
 int by_hand_verify(const char *name);
 int by_hand_restore(const char *source, int64_t epoch_min, const char *config_file);
 

@@ -28,7 +28,6 @@ const char command_line_usage[] =
 	"       zkfsd --mark-current zoo.cfg\n"
 	"       zkfsd --verify SOURCE\n"
 	"       zkfsd --salvage DIR SOURCE\n"
-	"       zkfsd --downgrade zoo.cfg | DIR\n"
 	"       zkfsd --log FILE...\n"
 	"       zkfsd --version | --help\n"
 	"\n"
@@ -66,8 +65,6 @@ const char command_line_usage[] =
 	"                       of its writes, so that it votes at once\n"
 	"  --import DIR         convert the Apache ZooKeeper data in DIR/version-2\n"
 	"  --export DIR         write the data to DIR/version-2 for Apache ZooKeeper\n"
-	"  --downgrade          convert a stopped server's data, or the data directory or\n"
-	"                       backup DIR, to the format of zkfsd 0.1.0\n"
 	"\n"
 	"For programs that start a server, such as zkfs:\n"
 	"  --control-fd N       stop when the pipe at descriptor N is closed\n"
@@ -92,8 +89,6 @@ static const struct option known_options[] = {
 	{"mount-log", no_argument, NULL, OPTION_MOUNT_LOG},
 	{"pid-file", required_argument, NULL, OPTION_PID_FILE},
 	{"status", no_argument, NULL, OPTION_STATUS},
-	{"s", no_argument, NULL, OPTION_STATUS}, /* Earlier releases accept these abbreviations. */
-	{"st", no_argument, NULL, OPTION_STATUS},
 	{"import", required_argument, NULL, OPTION_IMPORT},
 	{"export", required_argument, NULL, OPTION_EXPORT},
 	{"verify", no_argument, NULL, OPTION_VERIFY},
@@ -102,7 +97,6 @@ static const struct option known_options[] = {
 	{"restore", required_argument, NULL, OPTION_RESTORE},
 	{"recover", no_argument, NULL, OPTION_RECOVER},
 	{"mark-current", no_argument, NULL, OPTION_MARK_CURRENT},
-	{"downgrade", no_argument, NULL, OPTION_DOWNGRADE},
 	{"epoch", required_argument, NULL, OPTION_EPOCH},
 	{"at", required_argument, NULL, OPTION_AT},
 	{"check", no_argument, NULL, OPTION_CHECK},

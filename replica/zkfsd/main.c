@@ -456,8 +456,6 @@ static int run_by_hand(const struct command_line *options)
 		return by_hand_import(options->dir, options->operands[0]);
 	case OPTION_EXPORT:
 		return by_hand_export(options->dir, options->operands[0]);
-	case OPTION_DOWNGRADE:
-		return by_hand_downgrade(options->operands[0]);
 	default:
 		return by_hand_verify(options->operands[0]);
 	}

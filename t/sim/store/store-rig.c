@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "replica/store/store_convert.h"
+#include "replica/sqlite/store_db.h"
 #include "replica/store/store_repair.h"
 #include "replica/tree/tree_digest.h"
 #include "src/base/assert.h"
@@ -547,12 +547,28 @@ int rig_open(struct rig *rig)
 	return error;
 }
 
-int rig_downgrade(struct rig *rig)
+void rig_rewrite_as_format_1(const char *data_dir, const char *vfs, const char *key)
 {
-	const struct store_options options = {
-		.data_dir = rig->data_dir, .log_dir = rig->log_dir, .vfs = rig->vfs};
+	char *path = mem_printf("%s/zkfs-1/tree.1.db", data_dir);
+	char *sql = mem_printf(
+		"begin; create table older (path text not null, data blob, acl blob, "
+		"czxid integer not null, mzxid integer not null, pzxid integer not null, "
+		"ctime integer not null, mtime integer not null, version integer not null, "
+		"cversion integer not null, aversion integer not null, "
+		"ephemeral_owner integer not null, checksum integer not null, "
+		"primary key (%s)) without rowid; "
+		"insert into older select * from znode; "
+		"drop view znode; drop table node; drop table prefix; drop table acl; "
+		"alter table older rename to znode; pragma user_version = 1; commit",
+		key);
+	struct store_db db;
+	struct error why;
 
-	return store_downgrade(&options, &rig->why);
+	ASSERT(store_db_open(&db, vfs, path, &why) == 0);
+	ASSERT(store_db_run(&db, sql, &why) == 0);
+	store_db_close(&db);
+	free(sql);
+	free(path);
 }
 
 void rig_close(struct rig *rig)

@@ -76,8 +76,8 @@ void rig_release(struct rig *rig);
 /* store_open and store_load, and the checks; 0, or the store's error with rig->refusal. */
 int rig_open(struct rig *rig);
 void rig_close(struct rig *rig);
-/* store_downgrade, of the closed store. */
-int rig_downgrade(struct rig *rig);
+/* Rewrite the tree of a closed store in format 1, with these columns as its key. */
+void rig_rewrite_as_format_1(const char *data_dir, const char *vfs, const char *key);
 
 /* Append count more transactions; all before are known to be committed. */
 void rig_append(struct rig *rig, unsigned count);

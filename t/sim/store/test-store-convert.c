@@ -1,5 +1,5 @@
 /*
- * The conversion of the tree, in both directions, with a fault at each change of the disk in turn:
+ * The conversion of a tree of format 1, with a fault at each change of the disk in turn:
  * a power cut, a kill, a single failed call, and a full disk. Afterwards the store must have all of
  * its history, in one of the two formats, and a second attempt must succeed.
  */
@@ -19,7 +19,6 @@ struct trial {
 	char *dir;
 	struct rig rig;
 	struct rig_history history;
-	int format; /* to convert to */
 };
 
 static void write_some(struct rig *rig)
@@ -69,9 +68,9 @@ static void leave_commits_in_wal(const struct trial *trial)
 	store_db_close(&db);
 }
 
-static void begin(struct trial *trial, int format, uint64_t seed)
+static void begin(struct trial *trial, uint64_t seed)
 {
-	*trial = (struct trial){.dir = rig_make_dir(), .format = format};
+	*trial = (struct trial){.dir = rig_make_dir()};
 	crash_disk_init(trial->dir, seed);
 	rig_init(&trial->rig, trial->dir);
 	trial->rig.vfs = CRASH_VFS_NAME;
@@ -80,16 +79,14 @@ static void begin(struct trial *trial, int format, uint64_t seed)
 	write_some(&trial->rig);
 	trial->history = trial->rig.now;
 	rig_close(&trial->rig);
-	if (format == STORE_TREE_FORMAT) {
-		assert_int_equal(rig_downgrade(&trial->rig), 0);
-		leave_commits_in_wal(trial);
-	}
-	assert_int_not_equal(stored_format(trial), format);
+	rig_rewrite_as_format_1(trial->rig.data_dir, CRASH_VFS_NAME, "czxid, path");
+	leave_commits_in_wal(trial);
+	assert_int_equal(stored_format(trial), 1);
 }
 
 static int convert(struct trial *trial)
 {
-	int error = trial->format == 1 ? rig_downgrade(&trial->rig) : rig_open(&trial->rig);
+	int error = rig_open(&trial->rig);
 
 	rig_close(&trial->rig);
 	return error;
@@ -116,7 +113,7 @@ static bool has_copy(const struct trial *trial)
 static void end(struct trial *trial)
 {
 	assert_int_equal(convert(trial), 0);
-	assert_int_equal(stored_format(trial), trial->format);
+	assert_int_equal(stored_format(trial), STORE_TREE_FORMAT);
 	must_load(trial);
 	assert_false(has_copy(trial));
 	write_some(&trial->rig);
@@ -131,7 +128,7 @@ static void end(struct trial *trial)
 	free(trial->dir);
 }
 
-static void fault_at_each_change(int format, enum crash_kind kind)
+static void fault_at_each_change(enum crash_kind kind)
 {
 	unsigned change = 1;
 
@@ -140,20 +137,20 @@ static void fault_at_each_change(int format, enum crash_kind kind)
 		unsigned before;
 		int error;
 
-		begin(&trial, format, change);
+		begin(&trial, change);
 		before = crash_disk_changes();
 		crash_disk_arm(change, kind);
 		error = convert(&trial);
 		has_come = crash_disk_changes() >= before + change;
 		crash_disk_restart();
 		if (!error)
-			assert_int_equal(stored_format(&trial), format);
+			assert_int_equal(stored_format(&trial), STORE_TREE_FORMAT);
 		end(&trial);
 	}
 	assert_true(change > 30);
 }
 
-static void fill_disk_at_each_size(int format)
+static void test_a_full_disk_leaves_the_old_format(void **state)
 {
 	unsigned refusals = 0;
 	int error = -ENOSPC;
@@ -161,13 +158,13 @@ static void fill_disk_at_each_size(int format)
 	for (int64_t size = 0; error; size += 2048 * (int64_t)rig_stride()) {
 		struct trial trial;
 
-		begin(&trial, format, (uint64_t)size);
+		begin(&trial, (uint64_t)size);
 		crash_disk_limit(size);
 		error = convert(&trial);
 		crash_disk_limit(-1);
 		if (error) {
 			assert_int_equal(error, -ENOSPC);
-			assert_int_not_equal(stored_format(&trial), format);
+			assert_int_equal(stored_format(&trial), 1);
 			assert_false(has_copy(&trial));
 			refusals += strstr(trial.rig.why.text, "MiB of free space") != NULL;
 		}
@@ -178,26 +175,17 @@ static void fill_disk_at_each_size(int format)
 
 static void test_a_conversion_survives_a_power_cut(void **state)
 {
-	fault_at_each_change(STORE_TREE_FORMAT, CRASH_POWER);
-	fault_at_each_change(1, CRASH_POWER);
+	fault_at_each_change(CRASH_POWER);
 }
 
 static void test_a_conversion_survives_a_kill(void **state)
 {
-	fault_at_each_change(STORE_TREE_FORMAT, CRASH_KILL);
-	fault_at_each_change(1, CRASH_KILL);
+	fault_at_each_change(CRASH_KILL);
 }
 
 static void test_a_conversion_survives_a_failed_call(void **state)
 {
-	fault_at_each_change(STORE_TREE_FORMAT, CRASH_NOT_BUT_FAIL);
-	fault_at_each_change(1, CRASH_NOT_BUT_FAIL);
-}
-
-static void test_a_full_disk_leaves_the_old_format(void **state)
-{
-	fill_disk_at_each_size(STORE_TREE_FORMAT);
-	fill_disk_at_each_size(1);
+	fault_at_each_change(CRASH_NOT_BUT_FAIL);
 }
 
 int main(void)

@@ -302,7 +302,24 @@ static void test_a_locked_tree_gets_its_resync_before_the_first_write(void **sta
 	log_must_survive(&trial);
 }
 
-static void test_the_power_may_fail_during_a_downgrade(void **state)
+static int convert(struct trial *trial)
+{
+	const struct store_options options = {.data_dir = trial->rig.data_dir,
+					      .vfs = CRASH_VFS_NAME};
+	struct store_tree_db tree = {0};
+	struct store_dir dir;
+	int error = store_dir_open(&dir, &options, &trial->why);
+
+	if (!error)
+		error = store_tree_recover(&tree, &dir, 1, &trial->why);
+	if (!error)
+		error = store_convert_tree(&tree, &dir, 1, &trial->why);
+	store_tree_close(&tree);
+	store_dir_close(&dir);
+	return error;
+}
+
+static void test_the_power_may_fail_during_a_conversion(void **state)
 {
 	unsigned change = 1;
 
@@ -311,7 +328,7 @@ static void test_the_power_may_fail_during_a_downgrade(void **state)
 
 		fail_tree_write(&trial, change);
 		crash_disk_arm(change, CRASH_POWER);
-		is_done = rig_downgrade(&trial.rig) == 0;
+		is_done = convert(&trial) == 0;
 		assert_true(is_done || crash_disk_is_down());
 		log_must_survive(&trial);
 	}
@@ -334,7 +351,7 @@ static void test_a_locked_tree_gets_its_resync_before_a_conversion(void **state)
 	assert_int_equal(store_tree_recover(&tree, &dir, 1, &trial.why), 0);
 	store_db_close(&trial.other);
 	crash_disk_limit(0);
-	assert_int_equal(store_convert_tree(&tree, &dir, 1, STORE_FORMAT, &trial.why), -ENOSPC);
+	assert_int_equal(store_convert_tree(&tree, &dir, 1, &trial.why), -ENOSPC);
 	crash_disk_limit(-1);
 	store_tree_close(&tree);
 	store_dir_close(&dir);
@@ -488,7 +505,7 @@ int main(void)
 		cmocka_unit_test(test_a_read_only_connection_rewrites_nothing),
 		cmocka_unit_test(test_the_log_is_kept_while_another_program_locks_the_tree),
 		cmocka_unit_test(test_a_locked_tree_gets_its_resync_before_the_first_write),
-		cmocka_unit_test(test_the_power_may_fail_during_a_downgrade),
+		cmocka_unit_test(test_the_power_may_fail_during_a_conversion),
 		cmocka_unit_test(test_a_locked_tree_gets_its_resync_before_a_conversion),
 		cmocka_unit_test(test_the_power_may_fail_during_or_after_the_next_start),
 		cmocka_unit_test(test_epochs_survive_while_another_program_reads_the_state),

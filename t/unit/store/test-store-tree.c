@@ -191,10 +191,18 @@ static void must_equal_model(struct world *world)
 				 query(world, "select count(*) from node where has_prefix"));
 }
 
-static void convert(struct world *world, int format)
+static void convert(struct world *world)
 {
-	assert_int_equal(store_convert_tree(&world->tree, &world->dir, 1, format, &world->why), 0);
-	assert_int_equal(query(world, "pragma user_version"), format);
+	assert_int_equal(store_convert_tree(&world->tree, &world->dir, 1, &world->why), 0);
+	assert_int_equal(query(world, "pragma user_version"), STORE_TREE_FORMAT);
+}
+
+static void rewrite_as_format_1(struct world *world)
+{
+	store_tree_close(&world->tree);
+	rig_rewrite_as_format_1(world->rig->data_dir, NULL, "czxid, path");
+	assert_int_equal(store_tree_open(&world->tree, &world->dir, 1, &world->why), 0);
+	assert_int_equal(world->tree.db.format, 1);
 }
 
 static size_t size_on_disk(const struct world *world)
@@ -241,9 +249,9 @@ static void test_random_changes_and_conversions_keep_every_row(void **state)
 		must_equal_model(world);
 		if (round % 20 != 10)
 			continue;
-		convert(world, 1);
+		rewrite_as_format_1(world);
 		must_equal_model(world);
-		convert(world, STORE_TREE_FORMAT);
+		convert(world);
 	}
 	assert_int_equal(store_db_check(&world->tree.db, &world->why), 0);
 }
@@ -473,7 +481,7 @@ static void rewrite_as_format_2(struct world *world)
 	assert_int_equal(store_tree_open(&world->tree, &world->dir, 1, &world->why), 0);
 }
 
-static void test_format_2_is_read_and_converted_in_both_directions(void **state)
+static void test_format_2_is_read_and_converted(void **state)
 {
 	struct world *world = *state;
 	struct prng prng;
@@ -484,10 +492,7 @@ static void test_format_2_is_read_and_converted_in_both_directions(void **state)
 	write_out(world);
 	rewrite_as_format_2(world);
 	must_equal_model(world);
-	convert(world, STORE_TREE_FORMAT);
-	must_equal_model(world);
-	rewrite_as_format_2(world);
-	convert(world, 1);
+	convert(world);
 	must_equal_model(world);
 }
 
@@ -506,7 +511,7 @@ int main(void)
 		TEST(test_a_wal_that_grew_beside_a_reader_shrinks_again),
 		TEST(test_large_values_cost_their_neighbours_nothing),
 		TEST(test_no_size_of_value_leaves_pages_half_empty),
-		TEST(test_format_2_is_read_and_converted_in_both_directions),
+		TEST(test_format_2_is_read_and_converted),
 	};
 
 	return cmocka_run_group_tests_name("store-tree", tests, NULL, NULL);

@@ -193,20 +193,7 @@ static void test_a_tree_whose_key_is_the_path_is_loaded(void **state)
 
 	store_make_some(rig);
 	rig_close(rig);
-	assert_int_equal(rig_downgrade(rig), 0);
-	(void)store_query(rig, "tree.1.db",
-			  "create table older (path text primary key, data blob, acl blob, "
-			  "czxid integer not null, mzxid integer not null, pzxid integer not null, "
-			  "ctime integer not null, mtime integer not null, "
-			  "version integer not null, cversion integer not null, "
-			  "aversion integer not null, ephemeral_owner integer not null, "
-			  "checksum integer not null) without rowid");
-	(void)store_query(
-		rig, "tree.1.db",
-		"insert into older select path, data, acl, czxid, mzxid, pzxid, ctime, "
-		"mtime, version, cversion, aversion, ephemeral_owner, checksum from znode");
-	(void)store_query(rig, "tree.1.db", "drop table znode");
-	(void)store_query(rig, "tree.1.db", "alter table older rename to znode");
+	rig_rewrite_as_format_1(rig->data_dir, rig->vfs, "path");
 	store_must_open(rig);
 	assert_true(rig->loaded_rows > 3);
 	rig_append(rig, 5);

@@ -9,7 +9,6 @@
 #include "replica/data/data_summary.h"
 #include "replica/data/recovery.h"
 #include "replica/store/data_dir.h"
-#include "replica/store/store_convert.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/tree_digest.h"
 #include "src/base/disk.h"
@@ -324,7 +323,7 @@ static void test_generated_stores(void **state)
 		close_store(&world);
 		options = options_of(&world);
 		if (seed % 7 == 0)
-			assert_int_equal(store_downgrade(&options, &world.why), 0);
+			rig_rewrite_as_format_1(options.data_dir, NULL, "czxid, path");
 		whole = compare(&world);
 		assert_int_equal(whole.error, 0);
 		must_equal(&world, whole, read_store(&world));
