@@ -14,8 +14,8 @@
  * With a zoo.cfg it gets the options that zkServer.sh would give it, from java.env and the other
  * files that zkEnv.sh reads.
  *
- * An upgrade or a downgrade replaces zkfsd and zkEnv.sh under a running mount. So from 1.2.0 on,
- * every mount must work with those of every release, and t4218 tests that. The interface is:
+ * An upgrade or a downgrade replaces zkfsd and zkEnv.sh under a running mount. So the mount of the
+ * last release must work with ours, and ours with its. t4218 tests that. The interface is:
  *
  *  1. The options and descriptors of replica/zkfsd/command_line.h, with -f, --log-level, --public
  *     and --embedded. A mount must not pass a newer option, or need a newer line of --port-fd. A
@@ -27,7 +27,8 @@
  *     off. SIGTERM ends the server with status 0.
  *  5. The server is a direct child with --mount-fd in its arguments, by which zkServer.sh finds
  *     it. An embedded server keeps its data in zkfs-1.
- *  6. The server runs within the restrictions of the unit that zkfs-install 1.2.0 has written.
+ *  6. The server runs within the restrictions of a unit that zkfs-install 1.2.0 has stored:
+ *     an upgrade does not write it again.
  *
  * If a release can't keep this, raise OLDEST_KEPT_MOUNT in scripts/after-upgrade.
  */

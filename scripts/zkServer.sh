@@ -129,8 +129,8 @@ start_unit () {
 	return 1
 }
 
-# zkfs leaves the directory in which it was started, and keeps the name in a file in memory. Version
-# 1.0.0 stays in that directory.
+# zkfs leaves the directory in which it was started, and keeps the name in a file in memory. It writes
+# none if that directory was unusable.
 workdir_of_node () {
 	for file in "/proc/$pid/fd/"*
 	do

@@ -94,7 +94,7 @@ static void on_unreported(const struct zk_reply *reply, void *data)
 	if (has_other_ids && eras->resumable_round != eras->kept_round) {
 		/* An earlier connection may have read a znode at this very zxid. */
 		proof->zxid = reply->zxid + 1;
-	} else if (has_other_ids || !proof->has_chain || !unreported.ids_hash) {
+	} else if (has_other_ids || !proof->has_chain) {
 		proof->zxid = number_max(proof->zxid, unreported.zxid);
 	} else if (unreported.zxid > proof->settled_zxid) {
 		ask_changed(fs);

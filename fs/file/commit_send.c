@@ -293,7 +293,7 @@ static void get_newest(struct handle *handle)
 }
 
 /*
- * Older servers give a znode the version -1, which means "any version" in a request. Reading the
+ * Apache's older servers give a znode the version -1, which means "any version" in a request. Reading the
  * znode again narrows the window, but does not close it: the set that follows is unconditional, and
  * overwrites a write that comes between the two.
  */
@@ -326,7 +326,7 @@ void commit_proceed(struct handle *handle)
 /* ---- outcomes ---- */
 
 /*
- * The version that a set has made. After -2, older servers make -1 and newer ones 0. Either guess
+ * The version that a set has made. After -2, some servers make -1 and others 0. Either guess
  * could overwrite another client's value, so the result stays -2, and the next comparison fails.
  */
 static int32_t version_after(int32_t version)

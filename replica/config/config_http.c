@@ -91,7 +91,7 @@ static void check_address(struct config *config, const char *key, const char *ad
 			"is empty, so the port stays closed; give it a value, or remove the line");
 }
 
-/* The data has the formats of earlier releases, so only the configuration can tell. */
+/* Apache 3.10 stores its data as 3.9 does, so only the configuration can tell. */
 static bool is_for_apache_3_10(const struct config *config)
 {
 	static const char *const new_keys[] = {

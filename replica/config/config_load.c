@@ -238,7 +238,7 @@ static int load_newer_members(struct config *config)
 	return error;
 }
 
-/* Earlier releases wrote the copy with mode 644, whatever zoo.cfg had. */
+/* A copy that an earlier release has stored has mode 644, whatever zoo.cfg has. */
 static void check_backup_mode(struct config *config)
 {
 	char *backup = mem_printf("%s.bak", config->path);

@@ -57,7 +57,7 @@ static void parse_baseline(struct driver_budget *state, const char *text, int64_
 	char *end;
 	int64_t withheld_size = strtoll(rest, &end, 10);
 
-	/* Release 1.2.0 also recorded a tree that was too small for an allowance. */
+	/* A file that 1.2.0 has stored may record a tree that was too small for an allowance. */
 	if (end == rest && inherited_size <= number_min(budget_size, hard_size) / 2)
 		inherited_size = 0;
 	if (budget_size > 0 && !is_about_at_most(state->withheld_size, withheld_size) &&

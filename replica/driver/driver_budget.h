@@ -14,7 +14,7 @@
  * A large tree that a start finds may grow a little, because an earlier release may have served it.
  * That must not repeat at each restart. So once the tree takes half of the budget, the file
  * memory-baseline records how much of it was inherited, the budget, and withheld_size, in bytes.
- * Release 1.2.0 withholds nothing, and omits that number. A tree is inherited again when it grows.
+ * A file that 1.2.0 has stored lacks the last. A tree is inherited again when it grows.
  */
 struct driver_budget {
 	struct budget budget;

@@ -21,7 +21,7 @@
  * and is what a reader reads at once.
  *
  * A file of format 1, "zkfshis1", is also valid as format 2. It lacks the line with the gaps, and
- * its records omit nothing. Release 1.0.0 discards files of format 2.
+ * its records omit nothing.
  *
  * These are not SQLite databases: a b-tree and its WAL would cost more than the write that they
  * record. Functions return 0 or a negative errno, and -EBADMSG for damage.

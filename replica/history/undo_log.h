@@ -178,7 +178,7 @@ struct undo_log_place {
 	uint32_t index;
 };
 
-/* Why a session ended. Release 1.0.0 did not record that. The numbers are stored. */
+/* Why a session ended. Files of format 1 lack that. The numbers are stored. */
 enum undo_log_session_end {
 	UNDO_LOG_SESSION_ENDED,
 	UNDO_LOG_SESSION_CLOSED,

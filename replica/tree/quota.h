@@ -39,7 +39,7 @@ bool quota_is_bad_create(struct bytes path);
 
 /*
  * Whether *data may be written to path. Limits and statistics must be parsable, and *data becomes
- * a value that Apache's servers and earlier releases can parse too: trimmed, and empty if a create
+ * a value that Apache's servers can parse too: trimmed, and empty if a create
  * has none.
  */
 bool quota_admit_data(struct bytes path, bool is_create, struct bytes *data);

@@ -105,7 +105,7 @@ struct txn_multi {
  *
  *	byte role, 3 bytes opcode
  *
- * Apache's servers and earlier releases keep these bytes, and ignore them. A multi that failed has
+ * Apache's servers keep these bytes, and ignore them. A multi that failed has
  * one part for each requested operation.
  */
 enum txn_role {
@@ -169,8 +169,8 @@ struct txn {
 };
 
 /*
- * The trailer. A zkfsd that leads appends one of these after the digest. Apache's servers and
- * earlier releases ignore it, and Apache's drop it from their logs.
+ * The trailer. A zkfsd that leads appends one of these after the digest. Apache's servers ignore
+ * it, and drop it from their logs.
  *
  *	byte 'A', 3 bytes size, author    the author (replica/server/author.h)
  *	byte 'a', 3 bytes distance        the author is that of the transaction at zxid - distance

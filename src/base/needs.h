@@ -23,7 +23,7 @@ struct needs {
 	struct error why; /* names the first hidden file */
 };
 
-/* zkfs passes its mount point to its server in this variable. Older servers ignore it. */
+/* zkfs passes its mount point to its server in this variable. */
 #define NEEDS_MOUNT_VARIABLE "ZKFS_MOUNT_POINT"
 
 /* what names the file in the message. The path may be relative, missing on disk, or NULL. */

@@ -214,8 +214,8 @@ static int fail_to_reconfigure(struct shell *shell, struct answer *answer)
 	if (answer->code == ZK_BADARGUMENTS)
 		return shell_fail(shell,
 				  "Arguments are not valid : the server gave no reason; see the "
-				  "leader's log. Apache's servers and zkfsd 1.0.0 need a client "
-				  "port in each added line");
+				  "leader's log. Apache's servers need a client port "
+				  "in each added line");
 	return shell_fail_code(shell, answer, NULL);
 }
 

@@ -235,8 +235,7 @@ int command_handover(struct shell *shell, const struct arguments *arguments)
 	else if (result.source == ENSEMBLE_FROM_SRVR)
 		status = shell_fail(
 			shell,
-			"handover: %s runs Apache ZooKeeper or an older zkfsd; connect to "
-			"a member that supports handovers",
+			"handover: %s runs Apache ZooKeeper; connect to a member that runs zkfsd",
 			client_server(client));
 	else if (result.source == ENSEMBLE_FROM_SRVR_THEN_NOTHING)
 		status = shell_fail(shell, "handover: %s did not report on the ensemble; try again",

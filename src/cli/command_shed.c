@@ -48,8 +48,8 @@ static int fail_for(struct shell *shell, const char *server, int32_t code)
 				  "user, be named in its ACL, or connect to localhost");
 	if (code == ZK_UNIMPLEMENTED)
 		return shell_fail(shell,
-				  "shed: %s runs Apache ZooKeeper or an older zkfsd, which can't "
-				  "shed connections through its client port",
+				  "shed: %s runs Apache ZooKeeper, which can't shed connections "
+				  "through its client port",
 				  server);
 	return shell_fail(shell, "shed: the request to %s has failed: %s", server,
 			  zk_code_name(code));

@@ -43,7 +43,7 @@ static const char *add_answer(struct answer *answer, struct sum *sum)
 		return answer->reason ? answer->reason : zk_code_name(answer->code);
 	zk_path_record_read(&answer->body, &path);
 	if (jute_left(&answer->body) == 0)
-		return "this server does not count its load: it is Apache's, or an older zkfsd";
+		return "this server does not count its load: it is not zkfsd";
 	zk_load_report_add(&answer->body, &sum->load);
 	if (jute_left(&answer->body) > 0)
 		add_largest(&answer->body, sum);

@@ -1,6 +1,6 @@
 /*
- * On Apache's servers and on release 1.0.0, an unreadable record makes a walk of the tree fail. So
- * a record is readable whenever its path is known to be no secret.
+ * On Apache's servers, an unreadable record makes a walk of the tree fail. So a record
+ * is readable whenever its path is known to be no secret.
  */
 #include "src/cli/erase_record.h"
 

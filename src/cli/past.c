@@ -166,22 +166,21 @@ static char *text_of_time(const char *prefix, msec_t time_ms)
 	return text;
 }
 
-/* Prints what a time or an age stands for. A server of release 1.0.0 does not say the time. */
+/* Prints what a time or an age stands for. */
 static bool resolve(struct shell *shell, const char *text, struct zk_when when,
 		    struct past_answer *answer)
 {
 	const struct zk_past_question question = {.kind = ZK_PAST_RESOLVE, .when = when};
-	msec_t time_ms;
 	char *time;
 
 	if (past_ask(shell, &question, answer) != ZK_PAST_OK)
 		return false;
 	if (when.kind == ZK_WHEN_ZXID)
 		return true;
-	time_ms = when.kind == ZK_WHEN_TIME ? when.value : answer->past.time_ms;
-	time = text_of_time(", the state at ", time_ms);
+	time = text_of_time(", the state at ",
+			    when.kind == ZK_WHEN_TIME ? when.value : answer->past.time_ms);
 	(void)shell_fail(shell, "%s is zxid 0x%" PRIx64 "%s", text, (uint64_t)answer->past.zxid,
-			 time_ms ? time : "");
+			 time);
 	free(time);
 	return true;
 }

@@ -42,25 +42,9 @@ static bool is_too_old(const struct past_log *log, zxid_t zxid, msec_t time_ms)
 
 /* ---- one member ---- */
 
-/* Release 1.0.0 has no gaps, and names the start of its history only in the message. */
-static struct zk_past_moment end_of(const struct zk_past_answer *answer)
-{
-	char *text = bytes_dup(answer->message), zxid_text[20], time_text[32];
-	struct zk_past_moment end = answer->log.end;
-	struct zk_when zxid, time;
-
-	if (end.zxid < 0 &&
-	    sscanf(text, "History reaches from zxid %19s (%31[^)]", zxid_text, time_text) == 2 &&
-	    zk_when_parse(bytes_of_text(zxid_text), &zxid) == 0 &&
-	    zk_when_parse(bytes_of_text(time_text), &time) == 0)
-		end = (struct zk_past_moment){zxid.value, time.value};
-	free(text);
-	return end;
-}
-
 static int take_end(struct walker *walker, const struct past_answer *answer)
 {
-	const struct zk_past_moment end = end_of(&answer->past);
+	const struct zk_past_moment end = answer->past.log.end;
 	struct past_log *log = walker->log;
 
 	if (answer->past.log.older.zxid > walker->older.zxid)

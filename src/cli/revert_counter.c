@@ -163,8 +163,7 @@ void revert_plan_counter(struct revert *revert, struct revert_znode *znode)
 	if (!may_lack_numbers(znode))
 		return;
 	if (then->lost_counter < 0)
-		revert_warn(revert, znode,
-			    MAY_REPEAT "this server has a gap in its history, or runs zkfs 1.0.0");
+		revert_warn(revert, znode, MAY_REPEAT "this server has a gap in its history");
 	/* Restored children advance the counter too, but too late to protect their numbers. */
 	if (wanted - present <= (znode->gets_numbered_child ? 0 : znode->created_count))
 		return;
@@ -173,7 +172,7 @@ void revert_plan_counter(struct revert *revert, struct revert_znode *znode)
 			     MAY_REPEAT "you lack the admin permission");
 	else if (!leader_raises(revert))
 		plan_advance(revert, znode, wanted - present,
-			     MAY_REPEAT "the leader is Apache ZooKeeper or an older zkfsd");
+			     MAY_REPEAT "the leader is Apache ZooKeeper");
 	else
 		plan_raise(revert, znode, wanted);
 	if (revert_creates(znode) && then->flags == ZK_CONTAINER && znode->created_count == 0)

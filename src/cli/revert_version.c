@@ -71,7 +71,7 @@ static void plan_created(struct planning *planning, struct revert_znode *znode)
 	if (znode->first_version == -1)
 		why = "no znode can begin with version -1";
 	if (!leader_sets_versions(planning))
-		why = "the leader is Apache ZooKeeper or an older zkfsd";
+		why = "the leader is Apache ZooKeeper";
 	if (why)
 		znode->first_version = 0;
 	if (znode->first_version != old)

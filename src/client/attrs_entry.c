@@ -197,7 +197,7 @@ struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, st
 		count++;
 	}
 	if (!bytes_is_null(text)) {
-		/* Not ":x": earlier releases take that for a masked hash, and refuse to rename. */
+		/* Stored entries end so. ":x" would look like a masked hash. */
 		id = mem_printf("%.*s:0", text.size, (const char *)text.data);
 		zk_acl_write(memory,
 			     &(struct zk_acl){0, bytes_of_text("digest"), bytes_of_text(id)});

@@ -53,19 +53,11 @@ static bool serves(const struct ensemble_result *result)
 	       result->view.grade != ENSEMBLE_NOT_SERVING;
 }
 
-/* An older server drops the checkups and the joiners from its leader's view. */
-static bool knows_checkups(const struct ensemble_view *view)
-{
-	const struct ensemble_member *own = ensemble_find_row(view, view->self);
-
-	return own && own->checkup.freshness == ENSEMBLE_CURRENT;
-}
-
 /* A server that serves says more about the ensemble than one that is cut off from it. */
 static int rank_of(const struct ensemble_result *result)
 {
 	if (is_complete(result))
-		return knows_checkups(&result->view) ? 6 : 5;
+		return 5;
 	if (knows_members(result))
 		return serves(result) ? 4 : 2;
 	if (runs_alone(result))
@@ -98,9 +90,8 @@ static void advise_on_source(struct ensemble_view *view, enum ensemble_source so
 				"the servers of the connect string, which may not be all members.");
 	else if (source == ENSEMBLE_FROM_SRVR && view->grade != ENSEMBLE_HEALTHY)
 		ensemble_advise(view,
-				"Apache ZooKeeper and older releases of zkfsd report only on "
-				"themselves. The table shows the servers of the connect string, "
-				"which may not be all members.");
+				"Apache ZooKeeper reports only on itself. The table shows the "
+				"servers of the connect string, which may not be all members.");
 }
 
 static void explain_silence(struct ensemble_view *view, bool has_tls)
@@ -193,7 +184,7 @@ static void warn_of_listed(const struct question *questions, size_t count,
 	}
 }
 
-/* Apache's leaders and older ones do not list a server that follows them without being a member. */
+/* Apache's leaders do not list a server that follows them without being a member. */
 static void add_joiner(struct ensemble_view *view, const struct ensemble_view *other,
 		       const struct ensemble_member *own)
 {
@@ -275,7 +266,6 @@ static void finish(struct ensemble_survey *survey)
 	else
 		combine(survey->questions, survey->count, &result.view);
 	add_own_reports(survey->questions, survey->count, &result.view);
-	ensemble_summarize_refusal(&result.view); /* An older server has not done that. */
 	advise_on_source(&result.view, result.source);
 	if (result.source == ENSEMBLE_FROM_NOTHING)
 		explain_silence(&result.view, survey->has_tls);

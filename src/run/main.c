@@ -75,11 +75,6 @@ static const struct option long_options[] = {
 	{"timeout", required_argument, NULL, 'w'},
 	{"verbose", no_argument, NULL, 'v'},
 	{"wait", required_argument, NULL, 'w'},
-	/* These abbreviations were unique in release 1.2.0. */
-	{"g", no_argument, NULL, 'G'},
-	{"n", no_argument, NULL, 'n'},
-	{"no", no_argument, NULL, 'n'},
-	{"s", no_argument, NULL, 's'},
 	{0},
 };
 

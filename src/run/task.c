@@ -100,7 +100,8 @@ static const char *explain(int error)
 	case ETIMEDOUT:
 		return "the mount has no server";
 	case ENODATA:
-		return "the mount is of an older release; mount it again";
+	case ENOTTY:
+		return "the mount is older than 1.3.0; restart it";
 	case EISDIR:
 		return "a directory cannot be locked across machines; name a file in it";
 	default:

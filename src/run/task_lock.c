@@ -37,9 +37,7 @@ static int ask_for_lease(const struct task *task, struct holder *holder)
 				 .stop_ms = -1};
 	msec_t asked_ms = msec_monotonic();
 
-	/* A mount of 1.2.0 knows only the second request. */
-	if (ioctl(holder->fd, ZKFS_IOC_HOLD, &hold) < 0 &&
-	    (errno != ENOTTY || ioctl(holder->fd, ZKFS_IOC_LEASE, &hold.lease) < 0))
+	if (ioctl(holder->fd, ZKFS_IOC_HOLD, &hold) < 0)
 		return -errno;
 	holder->answer = (struct lease_answer){asked_ms, msec_monotonic(), hold.lease.remaining_ms,
 					       hold.lease.timeout_ms};
@@ -139,12 +137,6 @@ static void hold(struct task *task, struct holder *holder)
 {
 	int error = renew_lease(task, holder);
 
-	/* A mount of 1.2.0 renews nothing while it stops, but waits for half of its timeout. */
-	if (error == -ESHUTDOWN && !holder->has_announced_stop) {
-		announce_stop(task, holder->answer.asked_ms + holder->answer.timeout_ms / 2);
-		(void)task_await_message(task); /* it can only be MESSAGE_STORE */
-		error = 0;
-	}
 	if (error)
 		message_send_text(task->reaper_fd, MESSAGE_LOST, "%s", explain_loss(error));
 	else

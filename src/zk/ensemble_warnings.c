@@ -149,7 +149,7 @@ void ensemble_summarize_refusal(struct ensemble_view *view)
 	const char *refusal = ensemble_find_refusal(view);
 	char text[ENSEMBLE_WARNING_SIZE + ENSEMBLE_TEXT_SIZE];
 
-	if (!refusal || strncmp(view->summary, refusal, strlen(refusal)) == 0)
+	if (!refusal)
 		return;
 	(void)snprintf(text, sizeof(text), "%s %s", refusal, view->summary); /* it fits */
 	ensemble_set_text(view->summary, sizeof(view->summary), bytes_of_text(text));

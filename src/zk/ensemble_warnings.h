@@ -20,11 +20,11 @@ void ensemble_get_warnings(const struct ensemble_view *view, const struct ensemb
 size_t ensemble_count_warnings(const struct ensemble_view *view);
 
 /*
- * A leader that refuses writes says so in a warning, because older releases pass warnings on and
- * show them. The same warning of any other member is left over from its time as the leader.
+ * A leader that refuses writes says so in a warning. The same warning of any other member is left
+ * over from its time as the leader.
  */
 const char *ensemble_find_refusal(const struct ensemble_view *view); /* the text, or NULL */
-/* Makes the summary begin with that text, unless it does so already. */
+/* Makes the summary begin with that text. */
 void ensemble_summarize_refusal(struct ensemble_view *view);
 
 /*

@@ -6,7 +6,7 @@
 /*
  * The record of an erase (past.h) has the erased path as its value, so its ACL must hide a private
  * name. An unreadable znode would make every walk of the tree fail. A client that may not read a
- * record therefore gets an empty value in place of NOAUTH, except from release 1.0.0.
+ * record therefore gets an empty value in place of NOAUTH.
  */
 static inline bool zk_erase_is_record(struct bytes path, size_t child_count)
 {

@@ -85,8 +85,6 @@ void zk_largest_read(struct jute_reader *reader, struct zk_largest *largest)
 	largest->zxid = jute_read_long(reader);
 	for (size_t kind = 0; kind < ZK_LARGEST_KIND_COUNT; kind++) {
 		largest->tables[kind].count = 0;
-		if (kind == ZK_LARGEST_SUBTREES && jute_left(reader) == 0)
-			return;
 		for (int32_t left = jute_read_count(reader, ROW_SIZE_MIN); left > 0; left--) {
 			struct bytes path = jute_read_buffer(reader);
 			uint64_t size = (uint64_t)jute_read_long(reader);

@@ -16,7 +16,7 @@
  *	largest  long zxid, and one vector of rows for each enum zk_largest_kind
  *	row      buffer path, long size, int child_count
  *
- * The third vector has the subtrees that take the most memory. Servers before 1.2 omit it.
+ * The third vector has the subtrees that take the most memory.
  */
 enum {
 	ZK_LARGEST_ROWS_MAX = 20,

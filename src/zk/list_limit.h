@@ -13,7 +13,7 @@
  * usual. Keeper's listRecursive has neither of those, and does not bound the bytes.
  * The server lowers size_max to what its memory budget lets it send.
  *
- * Apache's server and older releases ignore the limit. Other servers may not, so a client sends it
+ * Apache's server ignores the limit. Other servers may not, so a client sends it
  * only after a member of the ensemble has proved to be a zkfsd (unreported.h).
  */
 struct zk_list_limit {

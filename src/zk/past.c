@@ -40,8 +40,6 @@ static struct zk_past_moment moment_read(struct jute_reader *reader)
 {
 	struct zk_past_moment moment;
 
-	if (jute_left(reader) == 0)
-		return ZK_PAST_NO_MOMENT;
 	moment.zxid = jute_read_long(reader);
 	moment.time_ms = jute_read_long(reader);
 	if (moment.time_ms < 0)
@@ -79,7 +77,7 @@ void zk_past_question_read(struct jute_reader *reader, struct zk_past_question *
 	ret_question->is_recursive = jute_read_boolean(reader);
 	ret_question->is_forward = jute_read_boolean(reader);
 	cursor_read(reader, &ret_question->cursor);
-	ret_question->first_zxid = jute_left(reader) > 0 ? jute_read_long(reader) : 0;
+	ret_question->first_zxid = jute_read_long(reader);
 	if (ret_question->when.value < 0)
 		jute_fail(reader);
 }
@@ -123,7 +121,7 @@ void zk_past_change_write(struct buf *buf, const struct zk_past_change *change)
 
 static enum zk_past_session_end session_end_read(struct jute_reader *reader)
 {
-	int32_t end = jute_left(reader) > 0 ? jute_read_int(reader) : ZK_PAST_NO_SESSION_END;
+	int32_t end = jute_read_int(reader);
 
 	return end >= 0 && end <= ZK_PAST_SESSION_EXPIRED ? end : ZK_PAST_SESSION_ENDED;
 }
@@ -191,7 +189,7 @@ static void znode_read(struct jute_reader *reader, struct zk_past_znode *ret_zno
 	ret_znode->acls = zk_acls_read(reader);
 	ret_znode->last_acls = zk_acls_read(reader);
 	ret_znode->children = jute_read_strings(reader);
-	ret_znode->lost_counter = jute_left(reader) > 0 ? jute_read_int(reader) : -1;
+	ret_znode->lost_counter = jute_read_int(reader);
 	ret_znode->newest_acls =
 		jute_left(reader) > 0 ? zk_acls_read(reader) : ret_znode->last_acls;
 }
@@ -247,8 +245,7 @@ void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_a
 
 	if (code == ZK_NONODE) {
 		*ret_answer = failure(ZK_PAST_UNSUPPORTED,
-				      "This server keeps no history: it is Apache ZooKeeper or an "
-				      "older zkfsd");
+				      "This server keeps no history: it is not zkfsd");
 		return;
 	}
 	if (code != ZK_OK) {
@@ -259,7 +256,7 @@ void zk_past_answer_read(int32_t code, struct jute_reader body, struct zk_past_a
 	answer.message = jute_read_ustring(&body);
 	answer.zxid = jute_read_long(&body);
 	answer.kind = read_enum(&body, ZK_PAST_LOG);
-	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_RESOLVE && jute_left(&body) > 0) {
+	if (answer.status == ZK_PAST_OK && answer.kind == ZK_PAST_RESOLVE) {
 		answer.time_ms = jute_read_long(&body);
 		answer.is_unbroken = jute_read_boolean(&body);
 	}

@@ -23,17 +23,17 @@
  *
  *	question   ustring ZK_PAST_PATH, bool false, int kind, int when's kind, long when's value,
  *	           ustring path, int parts, int size_max, bool recursive, bool forward, long zxid,
- *	           int index, long first zxid (not from 1.0.0)
+ *	           int index, long first zxid
  *	answer     int status, ustring message, long zxid, int kind, and if the status is OK:
- *	  RESOLVE  long time, bool unbroken (not from 1.0.0)
+ *	  RESOLVE  long time, bool unbroken
  *	  ZNODE    Stat, int flags, long ttl, int perms, buffer data, vector<ACL>,
- *	           vector<ACL> last, vector<ustring> children, int lost counter (not from 1.0.0),
- *	           vector<ACL> newest (not from 1.x)
+ *	           vector<ACL> last, vector<ustring> children, int lost counter,
+ *	           vector<ACL> newest (not from 1.3.0)
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes,
- *	           moment end, moment older (not from 1.0.0)
+ *	           moment end, moment older
  *	moment     long zxid, long time
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
- *	           long session, ustring address, ustring ids, int session's end (not from 1.0.0)
+ *	           long session, ustring address, ustring ids, int session's end
  *
  * A later version may append fields to a question, an answer and a change.
  *

@@ -22,14 +22,14 @@
  * The answer covers neither a change of the client's own ids, nor the znodes below /zookeeper,
  * which servers change without transactions.
  *
- * Releases after 1.2.0 append a second long, a hash of the connection's ids that is never 0. Two
- * connections with the same hash may read the same znodes. Such a server also knows changed.h.
+ * A second long is a hash of the connection's ids that is never 0. Two connections with the same
+ * hash may read the same znodes. A server that answers also knows changed.h.
  */
 #define ZK_UNREPORTED_PATH "/zookeeper//unreported"
 
 struct zk_unreported {
 	zxid_t zxid;
-	uint64_t ids_hash; /* 0: the server is older */
+	uint64_t ids_hash;
 };
 
 static inline void zk_request_unreported(struct zk_request *request)
@@ -46,7 +46,7 @@ static inline bool zk_unreported_read(int32_t code, struct jute_reader body,
 	if (code != ZK_OK)
 		return false;
 	answer.zxid = jute_read_long(&body);
-	answer.ids_hash = jute_left(&body) > 0 ? (uint64_t)jute_read_long(&body) : 0;
+	answer.ids_hash = (uint64_t)jute_read_long(&body);
 	if (body.error)
 		return false;
 	*ret_answer = answer;

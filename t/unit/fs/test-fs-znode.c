@@ -395,8 +395,9 @@ static void a_proof_renews_what_was_read_after_the_last_unreported_change(void *
 	}
 	last_heard_ms = now_ms += 20000;
 	ask(&answer, "/asked", ZNODE_DATA);
-	buf_init(&proof, 8);
+	buf_init(&proof, 16);
 	jute_write_long(&proof, 11);
+	jute_write_long(&proof, 77);
 	reply(ZK_OP_GET_DATA, ZK_UNREPORTED_PATH, ZK_OUTCOME_REPLIED, ZK_OK, &proof);
 	buf_release(&proof);
 	reply_data("/asked", bytes_of_text("value"), 3, 0);

@@ -1,4 +1,4 @@
-/* The fields that release 1.0.0 does not send. */
+/* The last fields of the answers about the past. */
 #include "t/unit/lib/cmocka.h"
 
 #include "src/zk/code.h"
@@ -19,28 +19,26 @@ static struct zk_past_answer read_cut(struct zk_past_answer answer, size_t cut_s
 	return answer;
 }
 
-static void the_end_of_a_log_is_optional(void **state)
+static void a_log_without_its_end_is_malformed(void **state)
 {
 	const struct zk_past_answer sent = {.kind = ZK_PAST_LOG,
 					    .log = {.end = {9, 90}, .older = {5, 50}}};
 
 	assert_int_equal(read_cut(sent, 0).log.end.zxid, 9);
 	assert_int_equal(read_cut(sent, 0).log.older.time_ms, 50);
-	assert_int_equal(read_cut(sent, 32).log.end.zxid, -1);
-	assert_int_equal(read_cut(sent, 32).log.older.zxid, -1);
+	assert_int_equal(read_cut(sent, 32).status, ZK_PAST_FAILED);
 	assert_int_equal(read_cut(sent, 1).status, ZK_PAST_FAILED);
 }
 
-static void an_older_server_does_not_vouch_for_its_history(void **state)
+static void a_moment_without_its_time_is_malformed(void **state)
 {
 	const struct zk_past_answer sent = {.kind = ZK_PAST_RESOLVE, .is_unbroken = true};
 
 	assert_true(read_cut(sent, 0).is_unbroken);
-	assert_int_equal(read_cut(sent, 9).status, ZK_PAST_OK);
-	assert_false(read_cut(sent, 9).is_unbroken);
+	assert_int_equal(read_cut(sent, 9).status, ZK_PAST_FAILED);
 }
 
-static enum zk_past_session_end read_end(int sent, size_t cut_size)
+static enum zk_past_session_end read_end(int sent)
 {
 	struct zk_past_change change = {.path = bytes_of_text("/a"), .session_end = sent};
 	struct jute_strings changes = {.count = 1};
@@ -49,26 +47,24 @@ static enum zk_past_session_end read_end(int sent, size_t cut_size)
 
 	buf_init(&buf, SIZE_MAX);
 	zk_past_change_write(&buf, &change);
-	endian_put_u32(buf.data, (uint32_t)(buf.size - 4 - cut_size));
-	changes.encoded = bytes_of(buf.data, buf.size - cut_size);
+	changes.encoded = buf_bytes(&buf);
 	assert_true(zk_past_changes_next(&changes, &at, &change));
 	buf_release(&buf);
 	return change.session_end;
 }
 
-static void the_end_of_a_session_may_be_absent_or_unknown(void **state)
+static void the_end_of_a_session_may_be_of_an_unknown_kind(void **state)
 {
-	assert_int_equal(read_end(ZK_PAST_SESSION_EXPIRED, 0), ZK_PAST_SESSION_EXPIRED);
-	assert_int_equal(read_end(ZK_PAST_SESSION_EXPIRED, 4), ZK_PAST_NO_SESSION_END);
-	assert_int_equal(read_end(99, 0), ZK_PAST_SESSION_ENDED);
+	assert_int_equal(read_end(ZK_PAST_SESSION_EXPIRED), ZK_PAST_SESSION_EXPIRED);
+	assert_int_equal(read_end(99), ZK_PAST_SESSION_ENDED);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(the_end_of_a_log_is_optional),
-		cmocka_unit_test(an_older_server_does_not_vouch_for_its_history),
-		cmocka_unit_test(the_end_of_a_session_may_be_absent_or_unknown),
+		cmocka_unit_test(a_log_without_its_end_is_malformed),
+		cmocka_unit_test(a_moment_without_its_time_is_malformed),
+		cmocka_unit_test(the_end_of_a_session_may_be_of_an_unknown_kind),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
