@@ -340,7 +340,7 @@ test_expect_success 'such a call is found, also as a callback, and so is a new m
 	! grep "^role.c" breaches
 EOT
 
-# store.c derives the standing of stored data. All other code asks quorum/rights.h or standing.h.
+# store.c derives the standing of stored data. All other code asks quorum/rights.h.
 test_expect_success 'only the store compares a standing, when it opens its data' - <<\EOT
 	standing='ZAB_(MEMBER|EMPTY|ALONE|FORMING|COPY|DAMAGED|MOVED|LOGLESS)\b' &&
 	(

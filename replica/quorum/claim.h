@@ -5,7 +5,7 @@
 
 #include "replica/quorum/identity.h"
 #include "replica/quorum/marks.h"
-#include "replica/quorum/standing.h"
+#include "replica/quorum/rights.h"
 #include "replica/quorum/voter_set.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"

@@ -59,7 +59,7 @@ bool identity_is_after(const struct identity *identity, zxid_t logged)
 /* A copy has no say: any ensemble may replace it, unless that ensemble was restored later. */
 static bool keeps_out(const struct identity_holder *restored, const struct identity_holder *other)
 {
-	if (standing_traits(restored->standing).may_lack_writes ||
+	if (rights_of(restored->standing, 0).joins_any_ensemble ||
 	    identity_shares_source(restored, other) || identity_shares_source(other, restored))
 		return false;
 	if (identity_is_after(&restored->identity, other->logged))

@@ -3,7 +3,7 @@
 
 #include <stdint.h>
 
-#include "replica/quorum/standing.h"
+#include "replica/quorum/rights.h"
 #include "src/base/buf.h"
 #include "src/zk/jute.h"
 #include "src/zk/zxid.h"

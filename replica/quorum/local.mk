@@ -10,5 +10,5 @@ quorum_sources = \
 	%D%/quorum_server.c %D%/quorum_server.h \
 	%D%/release.c %D%/release.h \
 	%D%/rights.c %D%/rights.h \
-	%D%/standing.c %D%/standing.h \
+	%D%/standing.h \
 	%D%/voter_set.c %D%/voter_set.h

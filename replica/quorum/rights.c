@@ -7,82 +7,104 @@
 #include "src/base/assert.h"
 #include "src/base/number.h"
 
-static const struct rights by_standing[] = {
+static const struct {
+	struct standing_traits traits;
+	struct rights rights;
+} by_standing[] = {
 	/* Any two quorums share a member, and that member has kept its log and its promises. */
-	[ZAB_MEMBER] = {.group = RIGHTS_GROUP_VOTING},
+	[ZAB_MEMBER] = {{.is_confirmed = true,
+			 .is_members = true,
+			 .is_of_ensemble = true,
+			 .keeps_id = true,
+			 .is_expendable = true},
+			{.group = RIGHTS_GROUP_VOTING}},
 
 	/*
 	 * The disk may have replaced one that held acknowledged writes. With its vote, a minority
 	 * that lacks them could elect a leader. "No acknowledged write is lost if they restart
 	 * empty".
 	 */
-	[ZAB_EMPTY] = {.vote = RIGHTS_VOTES_IN_FORMATION,
-		       .count = RIGHTS_COUNTS_IN_FORMATION,
-		       .serve = RIGHTS_SERVES_READ_ONLY,
-		       .overwrite = RIGHTS_OVERWRITTEN_FREELY,
-		       .group = RIGHTS_GROUP_EMPTY},
+	[ZAB_EMPTY] = {{.is_blank = true, .is_expendable = true},
+		       {.vote = RIGHTS_VOTES_IN_FORMATION,
+			.count = RIGHTS_COUNTS_IN_FORMATION,
+			.serve = RIGHTS_SERVES_READ_ONLY,
+			.overwrite = RIGHTS_OVERWRITTEN_FREELY,
+			.group = RIGHTS_GROUP_EMPTY,
+			.joins_any_ensemble = true}},
 
 	/*
 	 * Its zxids say nothing about an ensemble's history, so they must win no election. But it
 	 * may have the only copy of acknowledged writes.
 	 */
-	[ZAB_ALONE] = {.vote = RIGHTS_VOTES_IN_FORMATION,
-		       .count = RIGHTS_COUNTS_IN_FORMATION,
-		       .serve = RIGHTS_SERVES_READ_ONLY,
-		       .overwrite = RIGHTS_NEVER_OVERWRITTEN,
-		       .group = RIGHTS_GROUP_UNCONFIRMED,
-		       .data = "was written without an ensemble"},
+	[ZAB_ALONE] = {{.is_alone = true},
+		       {.vote = RIGHTS_VOTES_IN_FORMATION,
+			.count = RIGHTS_COUNTS_IN_FORMATION,
+			.serve = RIGHTS_SERVES_READ_ONLY,
+			.overwrite = RIGHTS_NEVER_OVERWRITTEN,
+			.group = RIGHTS_GROUP_UNCONFIRMED,
+			.data = "was written without an ensemble"}},
 
 	/* The same holds until a quorum has stored that data. */
-	[ZAB_FORMING] = {.vote = RIGHTS_VOTES_IN_FORMATION,
-			 .count = RIGHTS_COUNTS_IN_FORMATION,
-			 .serve = RIGHTS_SERVES_READ_ONLY,
-			 .overwrite = RIGHTS_NEVER_OVERWRITTEN,
-			 .group = RIGHTS_GROUP_UNCONFIRMED,
-			 .data = "was written without an ensemble"},
+	[ZAB_FORMING] = {{.is_alone = true, .is_of_ensemble = true, .keeps_id = true},
+			 {.vote = RIGHTS_VOTES_IN_FORMATION,
+			  .count = RIGHTS_COUNTS_IN_FORMATION,
+			  .serve = RIGHTS_SERVES_READ_ONLY,
+			  .overwrite = RIGHTS_NEVER_OVERWRITTEN,
+			  .group = RIGHTS_GROUP_UNCONFIRMED,
+			  .data = "was written without an ensemble"}},
 
 	/*
 	 * It may lack writes that this server has acknowledged, like an empty disk. It may also be
 	 * a copy of another history, so no transaction is appended to it.
 	 */
-	[ZAB_COPY] = {.vote = RIGHTS_VOTES_IN_FORMATION,
-		      .count = RIGHTS_COUNTS_IN_FORMATION,
-		      .serve = RIGHTS_SERVES_READ_ONLY,
-		      .overwrite = RIGHTS_OVERWRITTEN_FREELY,
-		      .needs_snapshot = true,
-		      .group = RIGHTS_GROUP_UNCONFIRMED,
-		      .data = "is a copy, or may lack its last transactions"},
+	[ZAB_COPY] = {{.may_lack_writes = true},
+		      {.vote = RIGHTS_VOTES_IN_FORMATION,
+		       .count = RIGHTS_COUNTS_IN_FORMATION,
+		       .serve = RIGHTS_SERVES_READ_ONLY,
+		       .overwrite = RIGHTS_OVERWRITTEN_FREELY,
+		       .needs_snapshot = true,
+		       .group = RIGHTS_GROUP_UNCONFIRMED,
+		       .data = "is a copy, or may lack its last transactions",
+		       .joins_any_ensemble = true}},
 
 	/*
 	 * Its damaged files may hold the last copy of a write, so even all voters together must not
 	 * go on without it. "A member that cannot load its data gets it from the others, and does
 	 * not vote meanwhile. Without an undamaged quorum, the ensemble does not serve."
 	 */
-	[ZAB_DAMAGED] = {.vote = RIGHTS_NEVER_VOTES,
-			 .count = RIGHTS_NEVER_COUNTS,
-			 .serve = RIGHTS_NEVER_SERVES,
-			 .send = RIGHTS_NEVER_SENDS,
-			 .overwrite = RIGHTS_OVERWRITTEN_FREELY,
-			 .needs_snapshot = true,
-			 .group = RIGHTS_GROUP_DAMAGED},
+	[ZAB_DAMAGED] = {{.is_given_up = true, .keeps_id = true, .is_expendable = true},
+			 {.vote = RIGHTS_NEVER_VOTES,
+			  .count = RIGHTS_NEVER_COUNTS,
+			  .serve = RIGHTS_NEVER_SERVES,
+			  .send = RIGHTS_NEVER_SENDS,
+			  .overwrite = RIGHTS_OVERWRITTEN_FREELY,
+			  .needs_snapshot = true,
+			  .group = RIGHTS_GROUP_DAMAGED}},
 
 	/*
 	 * An old copy may lack writes that this server has acknowledged, like an empty disk. What
 	 * it does have is a member's history, which needs no snapshot.
 	 */
-	[ZAB_MOVED] = {.vote = RIGHTS_VOTES_IN_FORMATION,
-		       .count = RIGHTS_COUNTS_IN_FORMATION,
-		       .serve = RIGHTS_SERVES_READ_ONLY,
-		       .group = RIGHTS_GROUP_MOVED},
+	[ZAB_MOVED] = {{.is_members = true,
+			.may_be_old = true,
+			.is_of_ensemble = true,
+			.keeps_id = true,
+			.is_expendable = true},
+		       {.vote = RIGHTS_VOTES_IN_FORMATION,
+			.count = RIGHTS_COUNTS_IN_FORMATION,
+			.serve = RIGHTS_SERVES_READ_ONLY,
+			.group = RIGHTS_GROUP_MOVED}},
 
 	/* Its missing log may hold the last copy of a write, as damaged files may. */
-	[ZAB_LOGLESS] = {.vote = RIGHTS_NEVER_VOTES,
-			 .count = RIGHTS_NEVER_COUNTS,
-			 .serve = RIGHTS_NEVER_SERVES,
-			 .send = RIGHTS_NEVER_SENDS,
-			 .overwrite = RIGHTS_OVERWRITTEN_FREELY,
-			 .needs_snapshot = true,
-			 .group = RIGHTS_GROUP_LOGLESS},
+	[ZAB_LOGLESS] =
+		{{.is_members = true, .lacks_log = true, .keeps_id = true, .is_expendable = true},
+		 {.vote = RIGHTS_NEVER_VOTES,
+		  .count = RIGHTS_NEVER_COUNTS,
+		  .serve = RIGHTS_NEVER_SERVES,
+		  .send = RIGHTS_NEVER_SENDS,
+		  .overwrite = RIGHTS_OVERWRITTEN_FREELY,
+		  .needs_snapshot = true,
+		  .group = RIGHTS_GROUP_LOGLESS}},
 };
 
 static const struct {
@@ -184,7 +206,7 @@ struct rights rights_of(enum zab_standing standing, unsigned conditions)
 	struct rights rights;
 
 	ASSERT(standing_is_valid(standing));
-	rights = by_standing[standing];
+	rights = by_standing[standing].rights;
 	for (size_t i = 0; i < RIGHTS_CONDITION_COUNT; i++)
 		if (conditions & by_condition[i].condition)
 			apply_row(&rights, &by_condition[i].rights);
@@ -194,6 +216,12 @@ struct rights rights_of(enum zab_standing standing, unsigned conditions)
 bool rights_has_vote(enum zab_standing standing)
 {
 	return rights_of(standing, 0).vote == RIGHTS_VOTES;
+}
+
+struct standing_traits standing_traits(int64_t standing)
+{
+	return standing_is_valid(standing) ? by_standing[standing].traits
+					   : (struct standing_traits){0};
 }
 
 struct rights_words rights_words(enum rights_group group)

@@ -101,6 +101,8 @@ struct rights {
 	enum rights_send send;
 	enum rights_overwrite overwrite;
 	bool needs_snapshot; /* Its log may not be continued by a DIFF or a TRUNC. */
+	/* Any ensemble may take it in, whatever its history, identity and epochs are. */
+	bool joins_any_ensemble;
 	enum rights_group group;
 	const char *data; /* Why unconfirmed data has no vote, after "its data"; otherwise NULL. */
 };
@@ -109,6 +111,24 @@ struct rights {
 struct rights rights_of(enum zab_standing standing, unsigned conditions);
 /* Return whether data of that standing gives a vote by itself, without a formation. */
 bool rights_has_vote(enum zab_standing standing);
+
+/* What is known of data with some standing. */
+struct standing_traits {
+	bool is_confirmed;    /* It was synchronized with a leader, or has led a quorum. */
+	bool is_members;      /* It is what a member has stored, or a part of that. */
+	bool may_be_old;      /* It is all that a member had stored, but maybe not at its end. */
+	bool is_of_ensemble;  /* Its log, epochs and voter sets are those of an ensemble. */
+	bool keeps_id;        /* Its ensemble ID is binding (quorum/identity.h). */
+	bool is_alone;        /* It was written without an ensemble, and no quorum has it. */
+	bool is_expendable;   /* If it is damaged, the server may set it aside. */
+	bool is_blank;        /* Nothing on the disk is a history. */
+	bool may_lack_writes; /* It is not known where the history ended, or whose it is. */
+	bool lacks_log;       /* The log is missing, and may return. */
+	bool is_given_up;     /* The tree and the log were set aside, and the epochs remain. */
+};
+
+/* A number that is no standing has none of the traits. */
+struct standing_traits standing_traits(int64_t standing);
 
 struct rights_words {
 	enum ensemble_state state; /* while the server looks for a leader */

@@ -5,7 +5,7 @@
 
 /*
  * What a disk's history is to the ensemble that its server belongs to. Other modules do not compare
- * standings. They ask what the server may do (quorum/rights.h), or for a trait of its data.
+ * standings. They ask quorum/rights.h what the server may do, or for a trait of its data.
  *
  * A server that follows becomes a MEMBER with the durable step behind NEWLEADER; one that was
  * ALONE or FORMING before the first transaction of a DIFF, as the leader has its history. One that
@@ -58,24 +58,10 @@ enum zab_standing {
 };
 enum { STANDING_COUNT = ZAB_LOGLESS + 1 };
 
-/* What is known of data with some standing. */
-struct standing_traits {
-	bool is_confirmed;    /* It was synchronized with a leader, or has led a quorum. */
-	bool is_members;      /* It is what a member has stored, or a part of that. */
-	bool may_be_old;      /* It is all that a member had stored, but maybe not at its end. */
-	bool is_of_ensemble;  /* Its log, epochs and voter sets are those of an ensemble. */
-	bool keeps_id;        /* Its ensemble ID is binding (quorum/identity.h). */
-	bool is_alone;        /* It was written without an ensemble, and no quorum has it. */
-	bool is_expendable;   /* If it is damaged, the server may set it aside. */
-	bool is_blank;        /* Nothing on the disk is a history. */
-	bool may_lack_writes; /* It is not known where the history ended, or whose it is. */
-	bool lacks_log;       /* The log is missing, and may return. */
-	bool is_given_up;     /* The tree and the log were set aside, and the epochs remain. */
-};
-
 /* Return whether a number from a disk or a peer is a standing. */
-bool standing_is_valid(int64_t value);
-/* A number that is no standing has none of the traits. */
-struct standing_traits standing_traits(int64_t standing);
+static inline bool standing_is_valid(int64_t value)
+{
+	return value >= 0 && value < STANDING_COUNT;
+}
 
 #endif

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "replica/quorum/standing.h"
+#include "replica/quorum/rights.h"
 #include "replica/sqlite/store_format.h"
 #include "replica/tree/tree.h"
 #include "src/base/bytes.h"

@@ -86,7 +86,7 @@ static bool is_other_history(const struct zab *zab, const struct claim *claim,
 	struct standing_traits own = zab_traits(zab), its = standing_traits(claim->standing);
 	bool is_same = false;
 
-	if (own.may_lack_writes || its.may_lack_writes || own.is_blank || its.is_blank)
+	if (zab_rights(zab).joins_any_ensemble || rights_of(claim->standing, 0).joins_any_ensemble)
 		return false;
 	for (size_t i = 0; i < claim->marks.count; i++) {
 		const struct mark *mark = &claim->marks.marks[i];

@@ -137,7 +137,7 @@ static void take_higher_epoch(struct zab *zab, struct learner *learner)
 	const struct lead *lead = zab->lead;
 	/* A copy's data is replaced whatever it is, but its epochs never go back. */
 	bool yields = MUTATES(zab, ZAB_MUTATION_YIELD_TO_OLD_DISK) ||
-		      (peer && standing_traits(peer->disk.standing).may_lack_writes);
+		      (peer && rights_of(peer->disk.standing, 0).joins_any_ensemble);
 
 	if (!yields && !(peer && peer->disk.is_known)) {
 		/* The learner's vote is on the way, on another connection. */

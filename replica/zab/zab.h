@@ -8,7 +8,7 @@
 #include "replica/quorum/members.h"
 #include "replica/quorum/notification.h"
 #include "replica/quorum/packet.h"
-#include "replica/quorum/standing.h"
+#include "replica/quorum/rights.h"
 #include "replica/zab/election.h"
 #include "src/base/blob.h"
 #include "src/base/bytes.h"

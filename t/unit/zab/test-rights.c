@@ -144,6 +144,16 @@ static void untrusted_data_is_replaced_as_a_whole(void **state)
 	}
 }
 
+static void only_an_empty_disk_or_a_copy_joins_any_ensemble(void **state)
+{
+	for (int i = 0; i < CASE_COUNT; i++) {
+		struct server s = server_at(i);
+
+		expect(&s, s.rights.joins_any_ensemble,
+		       s.standing == ZAB_EMPTY || s.standing == ZAB_COPY);
+	}
+}
+
 static void status_has_words_for_each_server_without_a_vote(void **state)
 {
 	for (int i = 0; i < CASE_COUNT; i++) {
@@ -202,6 +212,7 @@ int main(void)
 		cmocka_unit_test(only_a_sound_tree_is_sent_to_every_learner),
 		cmocka_unit_test(what_may_be_the_only_copy_is_kept_or_saved),
 		cmocka_unit_test(untrusted_data_is_replaced_as_a_whole),
+		cmocka_unit_test(only_an_empty_disk_or_a_copy_joins_any_ensemble),
 		cmocka_unit_test(status_has_words_for_each_server_without_a_vote),
 		cmocka_unit_test(each_trait_belongs_to_its_standings_and_to_no_other_number),
 	};
