@@ -119,10 +119,6 @@ void candidacy_note(struct election *election, struct election_peer *peer,
 {
 	struct candidacy *candidacy = &election->candidacy;
 
-	if (peer->is_unsupported) {
-		peer->is_looking = false;
-		return;
-	}
 	peer->is_looking = notification->state == ZAB_LOOKING;
 	if (candidacy->is_withdrawn && notification->state == ZAB_FOLLOWING &&
 	    notification->vote.leader == election->myid)

@@ -10,7 +10,7 @@ static void vote_as(int64_t sid, const char *version)
 	const struct notification vote = {.vote = {sid, LOG_END, 2},
 					  .election_epoch = 1,
 					  .version = NOTIFICATION_VERSION,
-					  .config = bytes_of_text("")};
+					  .config = bytes_of_text(THREE "version=200000001")};
 	struct buf buf;
 
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
@@ -77,9 +77,9 @@ static void old_voters_get_one_vote_on_each_connection(void **state)
 {
 	configure(THREE);
 	follow(2);
+	vote_as(3, OLD);
 	zab_link_closed(rig.zab, 2);
 	vote_as(2, OLD);
-	vote_as(3, OLD);
 	assert_int_equal(status().state, ZAB_LOOKING);
 	(void)take_actions(ZAB_NOTIFY);
 	pass_time(60000);
@@ -87,6 +87,30 @@ static void old_voters_get_one_vote_on_each_connection(void **state)
 	zab_set_reachable(rig.zab, 3, ELECTION_REACHABLE);
 	perform();
 	assert_int_equal(take_actions(ZAB_NOTIFY), 1);
+}
+
+/* Apache's server and 1.3.0 do vote for an old server. */
+static void a_vote_for_an_old_server_is_not_adopted(void **state)
+{
+	configure(THREE);
+	follow(2);
+	zab_link_closed(rig.zab, 2);
+	vote_as(3, OLD);
+	rig.round = 5;
+	notify(2, ZAB_LOOKING, (struct zab_vote){3, NEW_EPOCH + 1, 3});
+	pass_time(1000);
+	assert_false(take_log("server 3 leads"));
+	assert_int_equal(take_actions(ZAB_CONNECT), 1); /* to server 2, in the beginning */
+}
+
+static void the_configuration_of_an_old_server_is_ignored(void **state)
+{
+	configure(THREE);
+	lead(2);
+	vote_as(3, OLD);
+	assert_false(take_log("has a newer configuration"));
+	vote_as(3, PEER_VERSION);
+	assert_true(take_log("has a newer configuration"));
 }
 
 /* A leader of 1.3.0 admits an old server, and may hand over to it. */
@@ -108,6 +132,8 @@ int main(void)
 		peers_test(a_leader_drops_a_learner_whose_vote_was_unsupported),
 		peers_test(old_servers_get_no_answer_and_are_logged_once),
 		peers_test(old_voters_get_one_vote_on_each_connection),
+		peers_test(a_vote_for_an_old_server_is_not_adopted),
+		peers_test(the_configuration_of_an_old_server_is_ignored),
 		peers_test(a_follower_leaves_an_old_server_that_was_appointed),
 	};
 

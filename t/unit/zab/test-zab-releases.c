@@ -1,7 +1,7 @@
 /* A zkfsd of an unsupported release takes no part in an ensemble (replica/quorum/release.h). */
 #include <string.h>
 
-#include "replica/zab/lead.h"
+#include "replica/zab/zab_impl.h"
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/zab/zab-cluster.h"
 
@@ -125,9 +125,8 @@ static void initialize_begins_no_empty_ensemble_beside_an_old_member(void **stat
 	start(1);
 	start(3);
 	run_for(1000);
+	assert_int_equal(core(1)->zab->election.right, ELECTION_NO_VOTE);
 	assert_false(zab_has_readable_data(core(1)->zab));
-	crash(3);
-	start(3);
 	start(2);
 	run_for(QUIET_MS);
 	assert_false(node(1)->is_serving);
