@@ -12,7 +12,7 @@ enum {
 	PATIENCE_MS_MAX = 2000,
 };
 
-/* Only a leader of this release understands these. Apache's before 3.8.2 lose a create2's Stat. */
+/* Only zkfsd understands these. Apache's leaders before 3.8.2 lose a create2's Stat. */
 static const zk_features_t leader_features =
 	ZK_FEATURE(CHECK_NOT_EXISTS) | ZK_FEATURE(CREATE_IF_NOT_EXISTS) |
 	ZK_FEATURE(REMOVE_RECURSIVE) | ZK_FEATURE(CHECK_STAT) | ZK_FEATURE(TRY_REMOVE) |
