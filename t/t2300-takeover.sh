@@ -132,12 +132,14 @@ test_expect_success 'a torn end of the last log is its end' '
 	zk get /many/000/1
 '
 
+# Apache begins its logs at random points, so the newest may have only one entry. The first is long.
 test_expect_success 'damage that others follow is a refusal' '
 	begin damaged &&
+	find damaged/data/version-2 -type f ! -name snapshot.0 ! -name log.1 -delete &&
 	"$PYTHON" - "$(newest log damaged)" <<-END &&
 		import sys
 		data = bytearray(open(sys.argv[1], "rb").read())
-		data[200] ^= 4
+		data[40] ^= 4
 		open(sys.argv[1], "wb").write(data)
 	END
 	refuses damaged "the entry at byte [0-9]* is damaged, and others follow it" &&
