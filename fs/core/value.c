@@ -1,3 +1,4 @@
+/* The value of a znode, which the cache and the handles share. */
 #include "fs/core/znode.h"
 
 #include <stdlib.h>

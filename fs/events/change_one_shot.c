@@ -1,3 +1,4 @@
+/* One-shot watches, for watch=nodes and for servers without recursive ones. */
 #include <stdlib.h>
 
 #include "fs/core/announced.h"

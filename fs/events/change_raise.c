@@ -1,3 +1,4 @@
+/* What a change means for the kernel. */
 #include <stdlib.h>
 
 #include "fs/core/fs.h"
