@@ -449,14 +449,6 @@ bool members_equal(const struct members *a, const struct members *b)
 	return compare_all_lines(a, b, is_same_server);
 }
 
-bool members_have_secure_port(const struct members *members)
-{
-	for (size_t i = 0; i < members->count; i++)
-		if (members->members[i].has_secure_port)
-			return true;
-	return false;
-}
-
 bool members_is_stripped(const struct members *stripped, const struct members *full)
 {
 	return stripped->version == full->version && stripped->has_groups == full->has_groups &&

@@ -77,9 +77,6 @@ size_t members_voter_count(const struct members *members);
 /* Whether sids, roles and addresses are the same (QuorumVerifier.equals). */
 bool members_equal(const struct members *a, const struct members *b);
 
-/* Return whether any line has a secure part. */
-bool members_have_secure_port(const struct members *members);
-
 /*
  * Return whether stripped is full without some secure parts, and perhaps without the plain parts
  * of the same lines. An operator makes such a copy for a server that can't read secure parts.
