@@ -6,8 +6,8 @@
 #include "src/base/bytes.h"
 
 /*
- * A file of Apache's server as it was before it was compressed, which its name (SnapStream) or its
- * first bytes tell:
+ * A file of Apache's server as it was before it was compressed (SnapStream). Its first bytes tell
+ * how, because a snapshot that an operator has downloaded can have any name:
  *
  *	NAME.gz		gzip
  *	NAME.snappy	byte 0x82, "SNAPPY", byte 0, int version, int oldest compatible version,

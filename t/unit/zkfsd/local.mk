@@ -1,6 +1,7 @@
 # Tests of replica/admin, config, driver, http, metrics, system and zkfsd.
 unit_tests += \
 	%D%/test-admin \
+	%D%/test-apache-file \
 	%D%/test-check \
 	%D%/test-clients \
 	%D%/test-config \
