@@ -139,11 +139,22 @@ test_expect_success 'damage that others follow is a refusal' '
 	"$PYTHON" - "$(newest log damaged)" <<-END &&
 		import sys
 		data = bytearray(open(sys.argv[1], "rb").read())
-		data[40] ^= 4
+		data[100] ^= 4
 		open(sys.argv[1], "wb").write(data)
 	END
 	refuses damaged "the entry at byte [0-9]* is damaged, and others follow it" &&
 	refuses damaged "is damaged"
+'
+
+test_expect_success 'an only log that is damaged from its start does not pass for a new server' '
+	for at in 1 40
+	do
+		begin start$at &&
+		find start$at/data/version-2 -type f ! -name snapshot.0 ! -name log.1 -delete &&
+		printf X | dd of=start$at/data/version-2/log.1 bs=1 seek=$at conv=notrunc || return 1
+	done &&
+	refuses start1 "is not a transaction log" &&
+	refuses start40 "the entry at byte 16 is damaged, and others follow it"
 '
 
 for method in gz snappy

@@ -247,21 +247,25 @@ static int note_last(zxid_t zxid, struct bytes txn, void *data, struct error *re
 }
 
 /* A file can have no entry: the server ended before it wrote the first. */
-static int find_last_zxid(const struct apache_data *data, zxid_t *ret_zxid, struct error *ret_error)
+static int find_last_zxid(const struct apache_data *data, struct apache_end *end,
+			  struct error *ret_error)
 {
-	enum apache_log_end end;
 	zxid_t last = 0;
 	int error = 0;
 
 	for (size_t i = data->log_count; !error && last == 0 && i-- > 0;) {
-		error = apache_log_file_read(data->logs[i].path, note_last, &last, &end, ret_error);
+		enum apache_log_end kind = APACHE_LOG_WHOLE;
+
+		error = apache_log_file_read(data->logs[i].path, note_last, &last, &kind,
+					     ret_error);
+		end->is_damaged |= error == -EBADMSG || kind == APACHE_LOG_DAMAGED;
 		/* The takeover reads this file again, and decides what its damage means. */
 		if (error == -EBADMSG)
 			error = 0;
 	}
 	if (data->snapshot_count > 0 && data->snapshots[data->snapshot_count - 1].zxid > last)
 		last = data->snapshots[data->snapshot_count - 1].zxid;
-	*ret_zxid = last;
+	end->zxid = last;
 	return error;
 }
 
@@ -275,7 +279,7 @@ int apache_data_find_end(const struct apache_data *data, struct apache_end *ret_
 {
 	struct epoch current, accepted;
 	struct apache_end end = {0};
-	int error = find_last_zxid(data, &end.zxid, ret_error);
+	int error = find_last_zxid(data, &end, ret_error);
 
 	if (!error)
 		error = read_epoch(data, "currentEpoch", &current, ret_error);

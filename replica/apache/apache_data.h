@@ -47,6 +47,7 @@ struct apache_end {
 	zxid_t zxid;     /* 0: nothing was ever logged */
 	bool has_epochs; /* by their files; else they are the zxid's: it was a standalone */
 	bool is_part;    /* something is damaged: what was acknowledged may be missing */
+	bool is_damaged; /* The log may go on after zxid. */
 };
 
 /* List both folders; neither needs to be there. It can be released after an error, too. */

@@ -222,7 +222,8 @@ static int decide_on_old(const struct takeover *takeover, struct error *ret_erro
 static bool has_history(const struct takeover *takeover)
 {
 	return takeover->end.zxid != 0 || takeover->end.current_epoch != 0 ||
-	       apache_data_lacks_log(&takeover->data) || apache_data_has_znodes(&takeover->data);
+	       takeover->end.is_damaged || apache_data_lacks_log(&takeover->data) ||
+	       apache_data_has_znodes(&takeover->data);
 }
 
 static int decide_on_new(struct takeover *takeover, struct error *ret_error)
