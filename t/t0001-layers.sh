@@ -73,12 +73,13 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stddef.h stdint.h stdio.h stdlib.h
-	string.h strings.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h isa-l/crc.h'
-impure_calls='time gettimeofday clock_gettime clock timespec_get localtime gmtime strftime
+	string.h strings.h time.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h isa-l/crc.h'
+impure_calls='time gettimeofday clock_gettime clock timespec_get nanosleep
+	localtime localtime_r mktime ctime ctime_r tzset gmtime
 	rand random drand48 lrand48 getrandom getentropy arc4random
 	getenv setlocale getpid
 	fopen open openat read write close printf fprintf vprintf puts putchar perror syslog
-	socket connect accept poll select sleep usleep nanosleep
+	socket connect accept poll select sleep usleep
 	log_say log_error log_warn log_info log_debug'
 
 export driver_parts server_parts zab_parts layers libraries pure pure_headers impure_calls
@@ -269,7 +270,8 @@ test_expect_success 'a library in another layer than its own is a breach' - <<\E
 EOT
 
 test_expect_success 'a clock, chance or I/O in a pure folder is a breach' - <<\EOT
-	refuses src/zk '#include <time.h>' 'src/zk is pure and may not include <time.h>' &&
+	refuses src/zk '#include <sys/time.h>' 'src/zk is pure and may not include <sys/time.h>' &&
+	refuses src/zk 'localtime_r(&t, &tm);' 'src/zk is pure and may not call localtime_r()' &&
 	refuses replica/tree '#include <unistd.h>' 'replica/tree is pure and may not include' &&
 	refuses replica/zab 'int64_t t = time(NULL);' 'replica/zab is pure and may not call time()' &&
 	refuses replica/server 'n = x + random ();' 'replica/server is pure and may not call random()' &&

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <time.h>
 
 #include "src/base/utf8.h"
 
@@ -128,39 +129,30 @@ void html_duration(struct buf *html, msec_t duration_ms)
 			   seconds / 3600 % 24);
 }
 
-void html_clock(struct buf *html, msec_t wall_ms)
+static void append_time(struct buf *html, const char *format, msec_t wall_ms)
 {
-	int seconds = wall_ms < 0 ? 0 : (int)(wall_ms / 1000 % SECONDS_A_DAY);
+	const time_t seconds = wall_ms / 1000;
+	char text[64];
+	struct tm parts;
 
-	buf_printf(html, "%02d:%02d:%02d", seconds / 3600, seconds / 60 % 60, seconds % 60);
+	if (gmtime_r(&seconds, &parts))
+		buf_append(html, text, strftime(text, sizeof(text), format, &parts));
 }
 
-static int days_in_month(int year, int month)
+void html_clock(struct buf *html, msec_t wall_ms)
 {
-	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-
-	return days[month] + (month == 1 && is_leap);
+	append_time(html, "%T", msec_max(wall_ms, 0));
 }
 
 /* A Stat can hold any number, such as 0 for the znodes that no client created. */
 void html_time(struct buf *html, msec_t wall_ms)
 {
 	const msec_t year_3000_ms = INT64_C(32503680000000);
-	int64_t day = wall_ms / 1000 / SECONDS_A_DAY;
-	int year = 1970, month = 0;
 
-	if (wall_ms <= 0 || wall_ms >= year_3000_ms) {
+	if (wall_ms <= 0 || wall_ms >= year_3000_ms)
 		buf_append_text(html, "&ndash;");
-		return;
-	}
-	while (day >= days_in_month(year, month)) {
-		day -= days_in_month(year, month);
-		month = (month + 1) % 12;
-		year += month == 0;
-	}
-	buf_printf(html, "%d-%02d-%02d ", year, month + 1, (int)day + 1);
-	html_clock(html, wall_ms);
+	else
+		append_time(html, "%F %T", wall_ms);
 }
 
 /* ---- tables ---- */

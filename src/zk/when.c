@@ -1,12 +1,16 @@
 #include "src/zk/when.h"
 
 #include <errno.h>
-#include <inttypes.h>
+#include <time.h>
+
+#include "src/base/number.h"
 
 #define SECOND_MS INT64_C(1000)
 #define MINUTE_MS (60 * SECOND_MS)
 #define HOUR_MS   (60 * MINUTE_MS)
 #define DAY_MS    (24 * HOUR_MS)
+
+#define YEAR_MAX_END_MS INT64_C(253402300799999)
 
 enum { YEAR_MIN = 1970, YEAR_MAX = 9999, AGE_DIGITS_MAX = 9, AGE_SIZE_MAX = 64 };
 
@@ -47,25 +51,13 @@ static int take_field(struct scan *scan, int digits, int min, int max)
 
 /* ---- zxids and ages ---- */
 
-static int hex_value(uint8_t digit)
-{
-	if (digit >= '0' && digit <= '9')
-		return digit - '0';
-	digit |= 'a' - 'A';
-	return digit >= 'a' && digit <= 'f' ? digit - 'a' + 10 : -1;
-}
-
 static bool parse_zxid(struct scan scan, struct zk_when *when)
 {
+	const struct bytes text = bytes_of(scan.at, (size_t)(scan.end - scan.at));
+
 	*when = (struct zk_when){.kind = ZK_WHEN_ZXID};
-	if (!(accept_text(&scan, "0x") || accept_text(&scan, "0X")) || scan.at == scan.end)
-		return false;
-	for (; scan.at < scan.end; scan.at++) {
-		if (hex_value(*scan.at) < 0 || when->value > INT64_MAX / 16)
-			return false;
-		when->value = when->value * 16 + hex_value(*scan.at);
-	}
-	return true;
+	return (accept_text(&scan, "0x") || accept_text(&scan, "0X")) &&
+	       number_parse_bytes(text, NUMBER_HEX, 0, INT64_MAX, &when->value);
 }
 
 /* 0 if there is none. */
@@ -104,46 +96,23 @@ static bool parse_age(struct scan scan, struct zk_when *when)
 	return true;
 }
 
-/* ---- the calendar ---- */
-
-/* The calendar repeats after each era. */
-enum { ERA_YEARS = 400 };
-#define ERA_MS (146097 * DAY_MS)
-
-static int leap_years_through(int year)
-{
-	return year / 4 - year / 100 + year / 400;
-}
-
-static int64_t days_before_year(int year)
-{
-	return INT64_C(365) * (year - YEAR_MIN) + leap_years_through(year - 1) -
-	       leap_years_through(YEAR_MIN - 1);
-}
-
-static int days_of_month(int year, int month)
-{
-	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-
-	return days[month - 1] +
-	       (month == 2 ? leap_years_through(year) - leap_years_through(year - 1) : 0);
-}
-
 /* ---- times ---- */
 
 static msec_t take_date_ms(struct scan *scan)
 {
-	int year = take_field(scan, 4, YEAR_MIN, YEAR_MAX);
+	struct tm date = {.tm_year = take_field(scan, 4, YEAR_MIN, YEAR_MAX) - 1900};
 	bool is_extended = accept_text(scan, "-");
-	int month = take_field(scan, 2, 1, 12);
-	int64_t days = days_before_year(year);
+	time_t seconds;
+	int day;
 
+	date.tm_mon = take_field(scan, 2, 1, 12) - 1;
 	if (is_extended != accept_text(scan, "-"))
 		scan->is_bad = true;
-	days += take_field(scan, 2, 1, days_of_month(year, month)) - 1;
-	while (--month > 0)
-		days += days_of_month(year, month);
-	return days * DAY_MS;
+	date.tm_mday = day = take_field(scan, 2, 1, 31);
+	seconds = timegm(&date);
+	if (date.tm_mday != day) /* timegm has turned 30 February into a day of March */
+		scan->is_bad = true;
+	return seconds * SECOND_MS;
 }
 
 static bool has_next_field(struct scan *scan)
@@ -218,24 +187,16 @@ int zk_when_parse(struct bytes text, struct zk_when *ret_when)
 
 void zk_when_format_any_time(struct buf *buf, msec_t time_ms)
 {
-	int64_t era = time_ms / ERA_MS - (time_ms % ERA_MS < 0);
-	msec_t ms = (time_ms % ERA_MS + ERA_MS) % ERA_MS;
-	int64_t days = ms / DAY_MS;
-	int year = YEAR_MIN + (int)(days / 366);
-	int month = 1;
+	const time_t seconds = time_ms / SECOND_MS - (time_ms % SECOND_MS < 0);
+	char text[64] = "";
+	struct tm parts;
 
-	while (days_before_year(year + 1) <= days)
-		year++;
-	for (days -= days_before_year(year); days >= days_of_month(year, month); month++)
-		days -= days_of_month(year, month);
-	buf_printf(buf, "%04" PRId64 "-%02d-%02dT%02d:%02d:%02d.%03dZ", era * ERA_YEARS + year,
-		   month, (int)days + 1, (int)(ms / HOUR_MS % 24), (int)(ms / MINUTE_MS % 60),
-		   (int)(ms / SECOND_MS % 60), (int)(ms % SECOND_MS));
+	if (gmtime_r(&seconds, &parts))
+		(void)strftime(text, sizeof(text), "%04Y-%m-%dT%H:%M:%S", &parts); /* it fits */
+	buf_printf(buf, "%s.%03dZ", text, (int)((time_ms % SECOND_MS + SECOND_MS) % SECOND_MS));
 }
 
 void zk_when_format_time(struct buf *buf, msec_t time_ms)
 {
-	msec_t last_ms = days_before_year(YEAR_MAX + 1) * DAY_MS - 1;
-
-	zk_when_format_any_time(buf, msec_max(0, msec_min(time_ms, last_ms)));
+	zk_when_format_any_time(buf, msec_max(0, msec_min(time_ms, YEAR_MAX_END_MS)));
 }
