@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "src/base/assert.h"
+#include "src/zk/base64.h"
 
 enum { CREDENTIALS_SIZE_MAX = 4096 };
 
@@ -128,34 +129,6 @@ static bool is_suspect(const struct admin_origin *origin)
 
 /* ---- who it is ---- */
 
-static int base64_value(char c)
-{
-	static const char letters[] =
-		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-	const char *at = c ? strchr(letters, c) : NULL;
-
-	return at ? (int)(at - letters) : -1;
-}
-
-/* What is no base64 ends it: the credentials are wrong, then. */
-static void decode_base64(const char *text, struct buf *buf)
-{
-	unsigned bits = 0;
-	int bit_count = 0;
-
-	for (int value; (value = base64_value(*text)) >= 0; text++) {
-		uint8_t byte;
-
-		bits = bits << 6 | (unsigned)value;
-		bit_count += 6;
-		if (bit_count < 8)
-			continue;
-		bit_count -= 8;
-		byte = (uint8_t)(bits >> bit_count);
-		buf_append(buf, &byte, 1);
-	}
-}
-
 static bool find_id(const struct auth *auth, const char *scheme, struct auth_id *ret_id)
 {
 	struct auth_ids ids = auth_get_ids(auth);
@@ -176,7 +149,7 @@ static bool authenticate(struct admin_visitor *visitor, const struct auth_rules 
 	credentials += strspn(credentials, " ");
 	buf_init(&payload, CREDENTIALS_SIZE_MAX);
 	if (strncasecmp(authorization, "Basic ", 6) == 0)
-		decode_base64(credentials, &payload);
+		(void)base64_decode(&payload, credentials); /* A bad one stays empty. */
 	else if (strncmp(authorization, "digest ", 7) == 0)
 		buf_append_text(&payload, credentials);
 	/* A name and a password make an id, whoever that is. */

@@ -8,6 +8,7 @@
 #include "src/cli/messages.h"
 #include "src/cli/multi.h"
 #include "src/cli/walk.h"
+#include "src/zk/base64.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 
@@ -325,7 +326,7 @@ int command_set(struct shell *shell, const struct arguments *arguments)
 		status = command_read_input(shell, &value);
 	else if (!arguments_have(arguments, "b"))
 		buf_append_text(&value, text);
-	else if (show_read_base64(&value, text) < 0)
+	else if (base64_decode(&value, text) < 0)
 		return shell_fail(shell, "%s is not valid base64", text);
 	if (status == SHELL_OK)
 		status = set(shell, arguments->operands[0], buf_bytes(&value), version,

@@ -1,6 +1,5 @@
 #include "src/cli/show.h"
 
-#include <errno.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
@@ -173,31 +172,6 @@ void show_base64(struct buf *text, struct bytes value)
 	buf_append(text, encoded, size);
 	buf_append_text(text, "\n");
 	free(encoded);
-}
-
-/* OpenSSL's wants what Java's does without: '=' up to a multiple of four. */
-int show_read_base64(struct buf *value, const char *text)
-{
-	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-				      "0123456789+/";
-	size_t count = strspn(text, letters);
-	size_t padding = (4 - count % 4) % 4;
-	size_t given = strspn(text + count, "=");
-	uint8_t *padded;
-	uint8_t *decoded;
-
-	if (text[count + given] || padding == 3 || (given != 0 && given != padding) ||
-	    count > INT32_MAX / 2)
-		return -EINVAL;
-	padded = mem_alloc(count + 4);
-	decoded = mem_alloc(count + 4);
-	memcpy(padded, text, count);
-	memset(padded + count, '=', 4);
-	(void)EVP_DecodeBlock(decoded, padded, (int)(count + padding)); /* only these letters */
-	buf_append(value, decoded, (count + padding) / 4 * 3 - padding);
-	free(padded);
-	free(decoded);
-	return 0;
 }
 
 /* ---- events ---- */

@@ -30,9 +30,6 @@ void show_base64(struct buf *text, struct bytes value);
 /* Is it text that show_text shows as it is? */
 bool show_is_text(struct bytes value);
 
-/* The bytes that a base64 text stands for. 0, or -EINVAL with nothing appended. */
-int show_read_base64(struct buf *value, const char *text);
-
 /*
  * What a session was told: of itself (type "None", path null), or of a znode. The transaction's
  * zxid is -1 where none is known.

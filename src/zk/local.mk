@@ -2,6 +2,7 @@ noinst_LIBRARIES += src/zk/libzk.a
 src_zk_libzk_a_SOURCES = \
 	%D%/acl.c %D%/acl.h \
 	%D%/acl_mask.c %D%/acl_mask.h \
+	%D%/base64.c %D%/base64.h \
 	%D%/changed.c %D%/changed.h \
 	%D%/client.c %D%/client.h %D%/client_impl.h \
 	%D%/client_expect.c \

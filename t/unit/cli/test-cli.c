@@ -8,6 +8,7 @@
 #include "src/cli/messages.h"
 #include "src/cli/show.h"
 #include "src/cli/words.h"
+#include "src/zk/base64.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "t/unit/lib/cmocka.h"
@@ -183,17 +184,17 @@ static void base64_comes_back(void **state)
 		buf_init(&value, 64);
 		show_base64(&text, bytes);
 		text.data[text.size - 1] = '\0';
-		assert_int_equal(show_read_base64(&value, (const char *)text.data), 0);
+		assert_int_equal(base64_decode(&value, (const char *)text.data), 0);
 		assert_true(bytes_equal(buf_bytes(&value), bytes));
 		buf_release(&value);
 		buf_release(&text);
 	}
 	buf_init(&value, 64);
-	assert_int_equal(show_read_base64(&value, "aGk"), 0);
-	assert_int_equal(show_read_base64(&value, "aGk=="), -EINVAL);
-	assert_int_equal(show_read_base64(&value, "aGk=a"), -EINVAL);
-	assert_int_equal(show_read_base64(&value, "aG k"), -EINVAL);
-	assert_int_equal(show_read_base64(&value, "a"), -EINVAL);
+	assert_int_equal(base64_decode(&value, "aGk"), 0);
+	assert_int_equal(base64_decode(&value, "aGk=="), -EINVAL);
+	assert_int_equal(base64_decode(&value, "aGk=a"), -EINVAL);
+	assert_int_equal(base64_decode(&value, "aG k"), -EINVAL);
+	assert_int_equal(base64_decode(&value, "a"), -EINVAL);
 	expect_text(&value, "hi");
 }
 
