@@ -28,7 +28,7 @@ replica/config	src/base src/zk src/sasl replica/quorum replica/zab replica/tree 
 replica/system	src/base replica/admin replica/store
 replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/server replica/store replica/history replica/apache replica/config replica/system
 replica/http	src/base src/tls src/io replica/metrics replica/admin
-replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/store replica/history replica/peers replica/apache replica/config replica/system replica/data replica/http
+replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/sqlite replica/store replica/history replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/zk src/tls src/io src/client replica/tree replica/store replica/history replica/config replica/system replica/data replica/driver
 fs/core		src/base src/zk src/sasl src/client
 fs/events	src/base src/zk src/io src/client fs/core

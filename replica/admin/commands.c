@@ -48,7 +48,7 @@ static const struct command commands[] = {
 	 .run = command_shed_connections,
 	 .access = COMMAND_LOGIN,
 	 .changes_state = true,
-	 .takes_json = true},
+	 .json_member = "percentage"},
 	{.names = {"snapshot", "snap"},
 	 .run = NULL,
 	 .access = COMMAND_SUPER,
@@ -119,7 +119,7 @@ static int check_access(const struct command *command, const struct admin_visito
 
 static bool needs_post(const struct command *command)
 {
-	return command->is_upload || command->takes_json;
+	return command->is_upload || command->json_member;
 }
 
 int command_check(const struct command *command, const struct admin_request *request,
@@ -137,9 +137,9 @@ int command_check(const struct command *command, const struct admin_request *req
 		return status;
 	if (request->method != (needs_post(command) ? ADMIN_POST : ADMIN_GET))
 		return error_set(ret_error, 405, "This command needs %s",
-				 command->is_upload    ? "POST, with a snapshot"
-				 : command->takes_json ? "POST, with JSON"
-						       : "GET");
+				 command->is_upload     ? "POST, with a snapshot"
+				 : command->json_member ? "POST, with JSON"
+							: "GET");
 	return 200;
 }
 

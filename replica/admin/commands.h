@@ -33,10 +33,10 @@ struct command {
 		*names[4]; /* the first is its own, the others are short forms; NULL behind them */
 	void (*run)(struct command_call *call);
 	enum command_access access;
-	bool changes_state; /* refused to a browser that another site may have sent */
-	bool is_always;     /* answered by a server that serves nobody, too */
-	bool is_upload;     /* POST, and no other way */
-	bool takes_json;    /* likewise, with admin_request.body */
+	bool changes_state;      /* refused to a browser that another site may have sent */
+	bool is_always;          /* answered by a server that serves nobody, too */
+	bool is_upload;          /* POST, and no other way */
+	const char *json_member; /* likewise, with a JSON object that has this member; or NULL */
 };
 
 /* By any of its names; NULL: there is none. */
@@ -62,7 +62,7 @@ void command_refuse(const char *name, int status, const char *error, struct admi
 void command_write_end(struct json *json, const char *name, const char *error);
 
 /* Reads the body of shed_connections. Returns NULL, or what is wrong with it. */
-const char *command_read_percentage(struct bytes body, int64_t *ret_percentage);
+const char *command_read_percentage(const struct admin_request *request, int64_t *ret_percentage);
 
 /* commands_*.c, for the table. */
 void command_configuration(struct command_call *call);

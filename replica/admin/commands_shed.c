@@ -1,39 +1,22 @@
 /* The command shed_connections (Commands.ShedConnectionsCommand). */
-#include <errno.h>
 #include <string.h>
 
 #include "replica/admin/commands.h"
-#include "replica/admin/json_read.h"
 #include "src/base/number.h"
 
 /* As in Apache, the number may be quoted, and its fraction is dropped. */
-static bool parse_percentage(struct bytes value, int64_t *ret_percentage)
+const char *command_read_percentage(const struct admin_request *request, int64_t *ret_percentage)
 {
-	const char *text = value.data, *point;
-	size_t size = bytes_size(value);
+	const char *text = request->member;
 
-	if (*text == '"') {
-		text++;
-		size -= 2;
-	}
-	if (memchr(text, 'e', size) || memchr(text, 'E', size))
-		return false;
-	point = memchr(text, '.', size);
-	return number_parse_bytes(bytes_of(text, point ? (size_t)(point - text) : size),
-				  NUMBER_SIGN, 0, 100, ret_percentage);
-}
-
-const char *command_read_percentage(struct bytes body, int64_t *ret_percentage)
-{
-	struct bytes value;
-	int error = json_find_member(body, "percentage", &value);
-
-	if (error == -ENOENT)
-		return "Missing required field: percentage";
-	if (error)
+	if (request->is_malformed)
 		return "Invalid JSON or failed to read request body: send {\"percentage\": 25}";
-	return parse_percentage(value, ret_percentage) ? NULL
-						       : "Percentage must be between 0 and 100";
+	if (!text)
+		return "Missing required field: percentage";
+	if (strpbrk(text, "eE") || !number_parse_bytes(bytes_of(text, strcspn(text, ".")),
+						       NUMBER_SIGN, 0, 100, ret_percentage))
+		return "Percentage must be between 0 and 100";
+	return NULL;
 }
 
 void command_shed_connections(struct command_call *call)
@@ -54,7 +37,7 @@ void command_shed_connections(struct command_call *call)
 			"the ACL of / gives all permissions";
 		return;
 	}
-	call->error = command_read_percentage(call->request->body, &percentage);
+	call->error = command_read_percentage(call->request, &percentage);
 	if (call->error) {
 		call->status = 400;
 		return;

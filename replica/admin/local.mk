@@ -9,7 +9,6 @@ replica_admin_libadmin_a_SOURCES = \
 	%D%/events.c %D%/events.h \
 	%D%/html.c %D%/html.h \
 	%D%/json.c %D%/json.h \
-	%D%/json_read.c %D%/json_read.h \
 	%D%/monitor.c %D%/monitor.h \
 	%D%/page.c %D%/page.h \
 	%D%/page_charts.c \

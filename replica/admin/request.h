@@ -51,7 +51,8 @@ struct admin_request {
 	const char *path;
 	struct admin_argument arguments[ADMIN_ARGUMENTS_MAX];
 	size_t argument_count;
-	struct bytes body; /* only for a command that takes JSON */
+	const char *member; /* the value of the command's json_member in the body, or NULL */
+	bool is_malformed;  /* The body is not JSON. */
 	struct admin_visitor visitor;
 };
 

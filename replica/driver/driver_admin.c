@@ -84,7 +84,7 @@ static bool begin(struct http_exchange *exchange, void *data)
 	process_look(&sight->process);
 	sight->data_size = process_directory_size(driver->data_path);
 	sight->log_size = process_directory_size(driver->log_path);
-	if (command && command->takes_json)
+	if (command && command->json_member)
 		return begin_body(driver, command, exchange);
 	return command && command->is_upload && transfer_begin(driver->admin->transfer, exchange);
 }
@@ -201,8 +201,8 @@ static bool answer(struct http_exchange *exchange, void *data)
 		return answer_transfer(driver, command, exchange);
 	if (ask_history(driver, exchange))
 		return false;
-	if (exchange->upload >= 0)
-		driver_body_read(&sight->body, exchange);
+	if (command && exchange->upload >= 0)
+		driver_body_read(&sight->body, exchange, command->json_member);
 	answer_for_a_slice(driver, exchange);
 	driver_pump(driver); /* a command may have closed connections */
 	return true;

@@ -1,5 +1,6 @@
 noinst_LIBRARIES += replica/sqlite/libsqlite.a
 replica_sqlite_libsqlite_a_SOURCES = \
+	%D%/json_member.c %D%/json_member.h \
 	%D%/others.c %D%/others.h \
 	%D%/store_append.c %D%/store_append.h \
 	%D%/store_carve.c %D%/store_carve.h \

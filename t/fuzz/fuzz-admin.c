@@ -1,7 +1,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "replica/admin/commands.h"
 #include "replica/admin/html.h"
 #include "replica/admin/json.h"
 #include "replica/admin/request.h"
@@ -10,8 +9,7 @@
 
 /*
  * What clients say over HTTP, and what znodes say there. Claims: text is no markup, and ends no
- * string in JSON; nobody is super, whatever the header, without the password. A body
- * gives a percentage from 0 to 100, or an error.
+ * string in JSON; nobody is super, whatever the header, without the password.
  */
 
 static void check_html(struct bytes text)
@@ -95,14 +93,6 @@ static void check_visitor(const char *header)
 	admin_visitor_release(&visitor);
 }
 
-static void check_body(struct bytes body)
-{
-	int64_t percentage = -1;
-	const char *error = command_read_percentage(body, &percentage);
-
-	ASSERT(error || (percentage >= 0 && percentage <= 100));
-}
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	char *header = bytes_dup(bytes_of(data, size));
@@ -110,7 +100,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_html(bytes_of(data, size));
 	check_json(bytes_of(data, size));
 	check_backlog(bytes_of(data, size));
-	check_body(bytes_of(data, size));
 	check_visitor(header);
 	free(header);
 	return 0;

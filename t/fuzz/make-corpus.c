@@ -449,8 +449,6 @@ static const char *const said[] = {
 	"digest ",
 	"Basic c3VwZXI6dGVzdA==",
 	"Basic =====",
-	"{\"percentage\": 25}",
-	"{\"a\\\"\": [true, false, null, -1.5e+3, {}], \"percentage\": \"7.5\"}",
 	"127.0.0.1:8080",
 	"http://[::1]:8080",
 	"</bdi><script>alert('\"&amp;')</script>",

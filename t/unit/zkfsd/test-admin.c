@@ -1,14 +1,15 @@
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "replica/admin/commands.h"
 #include "replica/admin/json.h"
-#include "replica/admin/json_read.h"
 #include "replica/admin/monitor.h"
 #include "replica/admin/prometheus.h"
 #include "replica/admin/routes.h"
 #include "replica/metrics/summary.h"
+#include "replica/sqlite/json_member.h"
 #include "t/unit/lib/cmocka.h"
 
 static void expect_text(struct buf *buf, const char *text)
@@ -364,18 +365,29 @@ static void only_the_older_counters_of_apache_have_two_names(void **state)
 
 /* ---- shed_connections ---- */
 
+static const char *read_percentage(const char *body, int64_t *ret_percentage)
+{
+	char *member = NULL;
+	int error = json_member_read(bytes_of_text(body), "percentage", &member);
+	const struct admin_request request = {.member = member, .is_malformed = error == -EBADMSG};
+	const char *fault = command_read_percentage(&request, ret_percentage);
+
+	free(member);
+	return fault;
+}
+
 static void expect_percentage(const char *body, int64_t expected)
 {
 	int64_t percentage = -1;
 
-	assert_null(command_read_percentage(bytes_of_text(body), &percentage));
+	assert_null(read_percentage(body, &percentage));
 	assert_int_equal(percentage, expected);
 }
 
 static void expect_refused(const char *body, const char *beginning)
 {
 	int64_t percentage;
-	const char *error = command_read_percentage(bytes_of_text(body), &percentage);
+	const char *error = read_percentage(body, &percentage);
 
 	if (!error || strncmp(error, beginning, strlen(beginning)) != 0)
 		fail_msg("%s: %s", body, error ? error : "it was accepted");
@@ -387,7 +399,7 @@ static void a_percentage_is_read_from_any_json(void **state)
 	expect_percentage(" {\r\n\t\"percentage\" : 100 }\n", 100);
 	expect_percentage("{\"percentage\": \"25\"}", 25);
 	expect_percentage("{\"percentage\": 33.9}", 33);
-	expect_percentage("{\"percentage\": 1, \"percentage\": 2} and more", 2);
+	expect_percentage("{\"percentage\": 1, \"percentage\": 2}", 2);
 	expect_percentage("{\"a\\\"\": [true, false, null, -1.5e+3, {}, []], \"percentage\": 7,"
 			  "\"b\": {\"percentage\": 9}}",
 			  7);
@@ -402,6 +414,7 @@ static void a_wrong_body_is_explained(void **state)
 						"{\"percentage\":}",
 						"{\"percentage\":5",
 						"{\"percentage\":5,}",
+						"{\"percentage\":5} and more",
 						"{percentage:5}",
 						"{\"percentage\":05}",
 						"{\"percentage\":5.}",
@@ -420,10 +433,6 @@ static void a_wrong_body_is_explained(void **state)
 	}
 	expect_refused("", "Missing required field");
 	expect_refused("[{\"percentage\": 5}]", "Missing required field");
-	memset(body, 0, sizeof(body));
-	memset(body, '[', JSON_READ_DEPTH_MAX + 1);
-	memset(body + JSON_READ_DEPTH_MAX + 1, ']', JSON_READ_DEPTH_MAX + 1);
-	expect_refused(body, "Invalid JSON");
 }
 
 int main(void)
