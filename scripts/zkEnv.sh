@@ -76,7 +76,7 @@ zoo_find_config () {
 # value_of KEY: what the configuration says; the last one counts. sed reads the simple forms
 # if zkfsd is missing or older than --get, so that a server can be stopped during a rollback.
 value_of () {
-	PATH=$here:$PATH zkfsd --get "$1" -- "$config" 2>/dev/null ||
+	(PATH=$here:$PATH && command -v zkfsd >/dev/null && zkfsd --get "$1" -- "$config") ||
 	zoo_text "$config" |
 		sed -n "s/^[[:blank:]]*$1[[:blank:]]*[=:[:blank:]][[:blank:]]*//p" |
 		sed -n '$s/[[:blank:]]*$//; $s/\\\(.\)/\1/g; $p'

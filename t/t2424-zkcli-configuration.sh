@@ -202,6 +202,13 @@ test_expect_success 'typing mistakes are understood or named' - <<\EOT
 	test_fails_with "is zookeeper.ssl.keyStore.location meant?" edited s/keyStore/keystore/ ls /
 EOT
 
+test_expect_success 'a file or a login in UTF-16 without a mark is refused with that cause' - <<\EOT
+	iconv -t UTF-16LE admin/auth >wide-auth &&
+	test_fails_with 'wide-auth:1: the file contains a zero byte' zkcli -authfile wide-auth whoami &&
+	here && echo "zkcli.server=$other" | iconv -t UTF-16LE >client.properties &&
+	is_refused set /name ours && test_grep 'client.properties:1: the file contains a zero byte' err
+EOT
+
 test_expect_success 'a file without zkcli.server keeps the meaning that it has in Java' - <<\EOT
 	sed '/^zkcli/d; s,\.\./,,' admin/client.properties >admin/java &&
 	zkcli -client-configuration admin/java -server "$ours" whoami >out && test_grep CN=client out &&

@@ -8,6 +8,7 @@ PATH=$builddir:$srcdir/scripts:$PATH
 mkdir forms
 printf '\357\273\277dataDir=data\n' >forms/mark
 printf 'dataDir=data\n' | iconv -t UTF-16 >forms/utf-16
+printf '\357\273\277dataDir=data\r\n' | iconv -f UTF-8 -t UTF-16BE >forms/utf-16be
 printf 'a=b\r\ndataDir=data \r\n' >forms/crlf
 printf '  dataDir: data' >forms/colon
 printf '%s\n' 'dataDir data' >forms/blank
@@ -39,6 +40,36 @@ test_expect_success 'a missing file, an empty key and a failed write are errors'
 	refused 2 "absent: can't be read" zkfsd --get dataDir absent &&
 	test_fails_with 'is empty' zkfsd --get '' zoo.cfg &&
 	test_status 1 zkfsd --get server.1 zoo.cfg >/dev/full
+EOT
+
+test_expect_success 'every command names the cause for UTF-16 that is unmarked or damaged' - <<\EOT
+	printf 'dataDir=data\r\n' | iconv -t UTF-16LE >little.cfg &&
+	printf 'dataDir=data\r\n' | iconv -t UTF-16BE >big.cfg &&
+	{ cat forms/utf-16 && echo a=12; } >odd.cfg &&
+	for file in little.cfg big.cfg odd.cfg
+	do
+		for options in '--get dataDir' --check --status --verify '--backup backup' -f
+		do
+			test_fails_with 'save it as UTF-8' zkfsd $options $file || return 1
+		done &&
+		zkServer.sh stop "$PWD/$file" 2>&1 | grep 'save it as UTF-8' || return 1
+	done
+EOT
+
+test_expect_success 'so it does for myid and a JAAS file, and for the files that zkfs-init edits' - <<\EOT
+	zkfs-init --open --target "$PWD/wide" wide 127.0.0.1 127.0.0.2 127.0.0.3 && node=wide/127.0.0.1 &&
+	echo 12 | iconv -t UTF-16LE >$node/data/myid &&
+	test_fails_with 'myid: the file contains a zero byte' zkfsd --check $node/zoo.cfg &&
+	echo 1 | iconv -t UTF-16 >$node/data/myid &&
+	echo 'Server {};' | iconv -t UTF-16LE >jaas.conf &&
+	test_fails_with 'the file contains a zero byte' \
+		env SERVER_JVMFLAGS=-Djava.security.auth.login.config=jaas.conf zkfsd --check $node/zoo.cfg &&
+	iconv -t UTF-16 $node/zoo.cfg >wide.cfg && mv wide.cfg $node/zoo.cfg &&
+	test_fails_with 'zoo.cfg contains a zero byte' zkfs-init --add 127.0.0.4 wide
+EOT
+
+test_expect_success 'a bad line is named if it may be the one that has the key' - <<\EOT
+	zkfsd --get bad forms/invalid >out 2>err && ! test -s out && test_grep invalid:3: err
 EOT
 
 test_expect_success 'a start still reports the first bad line' - <<\EOT

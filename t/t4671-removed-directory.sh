@@ -182,7 +182,8 @@ test_expect_success 'a member without its files is no part of a quorum' - <<\EOT
 	wipe $needed/data && mkdir $needed/data && echo $idle >$needed/data/myid &&
 	{ { cli $lead create /held && : >acknowledged; } & } && writer=$! &&
 	soon_logs $needed "no write is acknowledged: .*myid is another server's" && test ! -e acknowledged &&
-	rm $needed/data/myid && wait $writer && test_grep "was repaired" $needed/log
+	echo $needed | iconv -t UTF-16 >myid && mv myid $needed/data && wait $writer &&
+	test_grep "was repaired" $needed/log
 EOT
 
 test_expect_success 'a whole ensemble survives the removal of all its directories' '

@@ -49,17 +49,20 @@ static int parse_myid(struct config *config, const char *file, const char *text,
 {
 	struct place place = {.file = file, .line = 1, .key = "myid"};
 	struct buf decoded;
+	const char *fault;
 	char *copy, *line;
 	int error = 0;
 
 	buf_init(&decoded, 2 * MYID_SIZE_MAX);
-	text_decode(&decoded, text, size);
+	fault = text_decode(&decoded, text, size).phrase;
 	copy = bytes_dup(buf_bytes(&decoded));
 	buf_release(&decoded);
 	line = copy ? copy + strspn(copy, " \t") : "";
 	if (copy)
 		line[strcspn(line, " \t\r\n")] = '\0';
-	if (!config_parse_id(line, &config->myid))
+	if (fault)
+		error = config_fail(config, &place, "%s", fault);
+	else if (!config_parse_id(line, &config->myid))
 		error = config_fail(config, &place, "'%s' is not a number", line);
 	free(copy);
 	return error;

@@ -80,7 +80,8 @@ void config_hide_secrets(const char *text, size_t size, struct buf *shown)
 	struct buf decoded;
 
 	buf_init(&decoded, 2 * (size_t)PROPERTIES_SIZE_MAX);
-	text_decode(&decoded, text, size);
+	if (text_decode(&decoded, text, size).phrase)
+		buf_reset(&decoded); /* A secret could not be recognized. */
 	for (size_t at = 0, piece_size; at < decoded.size; at += piece_size) {
 		const char *start = (const char *)decoded.data + at;
 		bool is_comment, is_hidden;

@@ -66,17 +66,6 @@ uint64_t dynamic_config_version(const char *file)
 
 /* ---- texts ---- */
 
-static char *read_text(const char *path)
-{
-	char *text = NULL;
-	size_t size;
-
-	if (disk_read_file(path, PROPERTIES_SIZE_MAX, &text, &size) == 0 && strlen(text) == size)
-		return text;
-	free(text);
-	return NULL;
-}
-
 /* The lines in the order of their bytes, without an end of line behind the last. */
 static char *sort_lines(char *text)
 {
@@ -205,7 +194,7 @@ static bool has_dynamic_file(const char *text)
 
 static int point_to(const struct config *config, const char *file, struct line_ports ports)
 {
-	char *text = read_text(config->path);
+	char *text = disk_read_text(config->path, PROPERTIES_SIZE_MAX);
 	char *edited, *kept;
 	int error = 0;
 	bool is_first;
@@ -368,7 +357,8 @@ char *dynamic_config_find(const struct config *config, uint64_t version)
 static int copy_into(const char *directory, const char *file)
 {
 	char *copy = mem_printf("%s%s", directory, strrchr(file, '/'));
-	char *text = read_text(file), *copied = read_text(copy);
+	char *text = disk_read_text(file, PROPERTIES_SIZE_MAX);
+	char *copied = disk_read_text(copy, PROPERTIES_SIZE_MAX);
 	int error = text ? 0 : -EIO;
 
 	if (text && (!copied || strcmp(text, copied) != 0))
@@ -430,7 +420,7 @@ bool dynamic_config_load_next(const struct config *config, struct members *ret_m
 	bool is_found = false;
 
 	for (size_t i = 0; i < 2; i++) {
-		char *text = is_found ? NULL : read_text(files[i]);
+		char *text = is_found ? NULL : disk_read_text(files[i], PROPERTIES_SIZE_MAX);
 
 		is_found =
 			is_found || (text && members_parse(bytes_of_text(text), ret_members) == 0);

@@ -109,10 +109,8 @@ static int examine(struct place *place, struct error *ret_error)
 
 static int check_myid(const char *path, int64_t myid, struct error *ret_error)
 {
-	char *text = NULL;
-	size_t size;
-	bool is_other = disk_read_file(path, MYID_SIZE_MAX, &text, &size) == 0 &&
-			strtoll(text, NULL, 10) != myid;
+	char *text = disk_read_text(path, MYID_SIZE_MAX);
+	bool is_other = text ? strtoll(text, NULL, 10) != myid : disk_exists(path);
 
 	free(text);
 	if (is_other)

@@ -176,7 +176,7 @@ int check_print_key(const char *config_file, const char *key)
 	struct properties properties;
 	size_t size, key_size = strlen(key);
 	char *text;
-	int error = disk_read_file(config_file, PROPERTIES_SIZE_MAX, &text, &size);
+	int error = disk_read_file(config_file, PROPERTIES_SIZE_MAX, &text, &size), status = 0;
 
 	if (error < 0) {
 		fprintf(stderr, "zkfsd: %s: can't be read: %s\n", config_file, strerror(-error));
@@ -185,6 +185,11 @@ int check_print_key(const char *config_file, const char *key)
 	properties_init(&properties);
 	properties.skips_bad_lines = true;
 	(void)properties_parse(&properties, text, size); /* a bad line must not prevent a stop */
+	if (properties.error && !properties_find(&properties, key))
+		fprintf(stderr, "zkfsd: %s:%d: %s\n", config_file, properties.error_line,
+			properties.error);
+	if (properties.is_binary)
+		status = CHECK_REFUSED;
 	for (size_t i = 0; i < properties.count; i++) {
 		const struct property *entry = &properties.entries[i];
 
@@ -195,5 +200,5 @@ int check_print_key(const char *config_file, const char *key)
 	}
 	properties_release(&properties);
 	free(text);
-	return fflush(stdout) == 0 && !ferror(stdout) ? 0 : CHECK_FAILED;
+	return fflush(stdout) == 0 && !ferror(stdout) ? status : CHECK_FAILED;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/text.h"
 
 int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size)
 {
@@ -44,6 +45,21 @@ int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *r
 	error = disk_read_rest(fd, size_max, ret_text, ret_size);
 	(void)close(fd); /* nothing was written */
 	return error;
+}
+
+char *disk_read_text(const char *path, size_t size_max)
+{
+	char *file = NULL, *text = NULL;
+	struct buf decoded;
+	size_t size = 0;
+
+	buf_init(&decoded, SIZE_MAX);
+	if (disk_read_file(path, size_max, &file, &size) == 0 &&
+	    !text_decode(&decoded, file, size).phrase)
+		text = mem_dup(decoded.data, decoded.size);
+	buf_release(&decoded);
+	free(file);
+	return text;
 }
 
 int disk_sync_parent(const char *path)

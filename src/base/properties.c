@@ -266,9 +266,6 @@ static int parse_line(struct properties *properties, const struct buf *line, int
 	const char *end = at + line->size;
 	struct property *property;
 
-	if (memchr(at, '\0', line->size))
-		return fail(properties, number,
-			    "the file contains a zero byte: it must be UTF-8 text");
 	buf_reset(key);
 	buf_reset(value);
 	at = take_text(key, at, end, ends_key);
@@ -321,15 +318,19 @@ static int parse_lines(struct properties *properties, const struct buf *text)
 
 int properties_parse(struct properties *properties, const char *text, size_t size)
 {
+	struct text_fault fault;
 	struct buf decoded;
 	int error = 0;
 
 	if (size > PROPERTIES_SIZE_MAX)
 		return fail(properties, 1, "the file is too large");
 	buf_init(&decoded, TEXT_SIZE_MAX);
-	text_decode(&decoded, text, size);
+	fault = text_decode(&decoded, text, size);
 	properties->entries = mem_zalloc(PROPERTIES_COUNT_MAX * sizeof(*properties->entries));
-	if (decoded.size > 0)
+	properties->is_binary = fault.phrase;
+	if (fault.phrase)
+		error = fail(properties, fault.line, fault.phrase);
+	else if (decoded.size > 0)
 		error = parse_lines(properties, &decoded);
 	buf_release(&decoded);
 	return error;

@@ -40,6 +40,7 @@ struct properties {
 	/* After a failure: what is wrong, and in which line. */
 	const char *error;
 	int error_line;
+	bool is_binary; /* The error is in the encoding, so no line was read. */
 };
 
 void properties_init(struct properties *properties);

@@ -1,10 +1,11 @@
 #include "src/base/text.h"
 
+#include <iconv.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "src/base/mem.h"
 #include "src/base/utf8.h"
-
-enum { REPLACEMENT = 0xfffd };
 
 void text_append_utf8(struct buf *text, uint32_t c)
 {
@@ -33,50 +34,43 @@ void text_append_utf8(struct buf *text, uint32_t c)
 	buf_append(text, bytes, size);
 }
 
-static bool begins_with(const char *data, size_t size, const char *mark)
+static const char *decode_utf16(struct buf *text, struct bytes file)
 {
-	return size >= strlen(mark) && memcmp(data, mark, strlen(mark)) == 0;
+	iconv_t converter = iconv_open("UTF-8", "UTF-16");
+	size_t in_left = bytes_size(file), out_left = 2 * in_left;
+	char *in = (char *)file.data, *decoded, *out;
+
+	if (converter == (iconv_t)-1) /* NOLINT(performance-no-int-to-ptr) */
+		return "the file is UTF-16, and iconv(3) can't convert it: save it as UTF-8";
+	decoded = out = mem_alloc(out_left);
+	(void)iconv(converter, &in, &in_left, &out, &out_left); /* It stops at a fault. */
+	(void)iconv_close(converter);
+	buf_append(text, decoded, (size_t)(out - decoded));
+	free(decoded);
+	return in_left > 0 ? "the file begins as UTF-16, but is damaged: save it as UTF-8" : NULL;
 }
 
-static uint32_t unit_at(const char *data, bool is_little)
+struct text_fault text_decode(struct buf *text, const char *data, size_t size)
 {
-	uint8_t first = (uint8_t)data[0], second = (uint8_t)data[1];
+	const struct bytes file = bytes_of(data, size);
+	struct text_fault fault = {.line = 1};
 
-	return is_little ? (uint32_t)(second << 8 | first) : (uint32_t)(first << 8 | second);
-}
-
-/* What is half a character becomes U+FFFD, which no key or number has in it. */
-static void decode_utf16(struct buf *text, const char *data, size_t size, bool is_little)
-{
-	size_t at = 0;
-
-	while (size - at >= 2) {
-		uint32_t unit = unit_at(data + at, is_little);
-		uint32_t low = size - at >= 4 ? unit_at(data + at + 2, is_little) : 0;
-
-		at += 2;
-		if (unit >= 0xd800 && unit < 0xdc00 && low >= 0xdc00 && low < 0xe000) {
-			unit = 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00);
-			at += 2;
-		} else if (unit >= 0xd800 && unit < 0xe000) {
-			unit = REPLACEMENT;
-		}
-		text_append_utf8(text, unit);
-	}
-	if (at < size)
-		text_append_utf8(text, REPLACEMENT);
-}
-
-void text_decode(struct buf *text, const char *data, size_t size)
-{
-	if (begins_with(data, size, "\xff\xfe"))
-		decode_utf16(text, data + 2, size - 2, true);
-	else if (begins_with(data, size, "\xfe\xff"))
-		decode_utf16(text, data + 2, size - 2, false);
-	else if (begins_with(data, size, "\xef\xbb\xbf"))
+	if (bytes_begins_with(file, bytes_of_text("\xff\xfe")) ||
+	    bytes_begins_with(file, bytes_of_text("\xfe\xff")))
+		fault.phrase = decode_utf16(text, file);
+	else if (bytes_begins_with(file, bytes_of_text("\xef\xbb\xbf")))
 		buf_append(text, data + 3, size - 3);
 	else
 		buf_append(text, data, size);
+	for (size_t at = 0; at < text->size; at++) {
+		if (text->data[at] == '\0') {
+			fault.phrase =
+				"the file contains a zero byte, as UTF-16 does: save it as UTF-8";
+			break;
+		}
+		fault.line += text->data[at] == '\n';
+	}
+	return fault;
 }
 
 static void append_escaped(struct buf *text, uint8_t c)

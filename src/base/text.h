@@ -12,8 +12,13 @@
  * are taken as they are.
  */
 
-/* Appends the text in UTF-8, without the mark. text->error tells if it is full. */
-void text_decode(struct buf *text, const char *data, size_t size);
+struct text_fault {
+	const char *phrase; /* NULL: there is none */
+	int line;
+};
+
+/* Fills an empty buffer with the text in UTF-8, without the mark. Zero bytes are a fault. */
+[[nodiscard]] struct text_fault text_decode(struct buf *text, const char *data, size_t size);
 
 /* Appends one character. c is at most 0x10ffff. */
 void text_append_utf8(struct buf *text, uint32_t c);

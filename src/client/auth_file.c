@@ -99,13 +99,17 @@ static int parse_lines(struct auth_file *file, const char *name, char *text,
 int auth_file_parse(struct auth_file *file, const char *name, struct bytes text,
 		    struct error *ret_error)
 {
+	struct text_fault fault;
 	struct buf decoded;
 	int error;
 
 	buf_init(&decoded, SIZE_MAX);
-	text_decode(&decoded, text.data, bytes_size(text));
+	fault = text_decode(&decoded, text.data, bytes_size(text));
 	buf_append(&decoded, "", 1);
-	error = parse_lines(file, name, (char *)decoded.data, ret_error);
+	if (fault.phrase)
+		error = error_set(ret_error, -EINVAL, "%s:%d: %s", name, fault.line, fault.phrase);
+	else
+		error = parse_lines(file, name, (char *)decoded.data, ret_error);
 	buf_release(&decoded);
 	return error;
 }

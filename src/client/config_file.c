@@ -27,15 +27,15 @@ void config_file_release(struct config_file *file)
 	*file = (struct config_file){.warn = file->warn, .server = DEFAULT_SERVER};
 }
 
-static bool mentions_zkcli(const char *text, size_t size)
+static bool may_mention_zkcli(const char *text, size_t size)
 {
 	struct buf decoded;
 	bool is_mentioned;
 
 	buf_init(&decoded, SIZE_MAX);
-	text_decode(&decoded, text, size);
 	is_mentioned =
-		decoded.size > 0 && memmem(decoded.data, decoded.size, "zkcli", strlen("zkcli"));
+		text_decode(&decoded, text, size).phrase ||
+		(decoded.size > 0 && memmem(decoded.data, decoded.size, "zkcli", strlen("zkcli")));
 	buf_release(&decoded);
 	return is_mentioned;
 }
@@ -61,7 +61,7 @@ static int read_properties(struct config_file *file, const char *path, int flags
 		error = error_set(ret_error, -EINVAL, "%s:%d: %s", path,
 				  file->properties.error_line, file->properties.error);
 	file->has_server_key = properties_find(&file->properties, CONFIG_FILE_SERVER_KEY);
-	file->is_foreign = !mentions_zkcli(text, size);
+	file->is_foreign = !may_mention_zkcli(text, size);
 	free(text);
 	return error;
 }

@@ -264,17 +264,22 @@ static int read_section(struct reader *reader)
 int jaas_parse(struct jaas *jaas, const char *text, size_t size)
 {
 	struct reader reader = {.jaas = jaas, .line = 1};
+	struct text_fault fault;
 	struct buf decoded;
 	int error = 0;
 
 	*jaas = (struct jaas){0};
 	buf_init(&decoded, 2 * (size_t)JAAS_SIZE_MAX); /* UTF-16 grows by half at most */
 	buf_init(&reader.word, 2 * (size_t)JAAS_SIZE_MAX);
-	text_decode(&decoded, text, size);
+	fault = text_decode(&decoded, text, size);
 	reader.at = decoded.data ? (const char *)decoded.data : "";
 	reader.end = reader.at + decoded.size;
 	if (size > JAAS_SIZE_MAX || decoded.error)
 		error = fail(&reader, "the file is too large");
+	if (fault.phrase) {
+		reader.line = fault.line;
+		error = fail(&reader, fault.phrase);
+	}
 	next(&reader);
 	while (error == 0 && reader.token != TOKEN_END)
 		error = read_section(&reader);

@@ -103,7 +103,27 @@ static void a_byte_order_mark_is_no_part_of_the_first_key(void **state)
 	expect("\xef\xbb\xbfk=v\r\n", "k", "v");
 	expect_in_file(little, sizeof(little), "k", "\xc3\xa9\xf0\x9f\x98\x80");
 	expect_in_file(big, sizeof(big) - 1, "k", "v");
-	expect_in_file("\xff\xfek\0=\0\0\xd8v", 9, "k", "\xef\xbf\xbd\xef\xbf\xbd");
+}
+
+static void expect_binary(const char *text, size_t size, int line, const char *cause)
+{
+	struct properties properties = {.skips_bad_lines = true};
+
+	assert_int_equal(properties_parse(&properties, text, size), -EINVAL);
+	assert_true(properties.is_binary);
+	assert_int_equal(properties.count, 0);
+	assert_int_equal(properties.error_line, line);
+	assert_non_null(strstr(properties.error, cause));
+	properties_release(&properties);
+}
+
+static void damaged_or_unmarked_utf16_is_refused(void **state)
+{
+	expect_binary("\xff\xfek\0\n\0\0\xd8v\0", 10, 2, "damaged"); /* half a surrogate pair */
+	expect_binary("\xff\xfek\0=\0v", 7, 1, "damaged");
+	expect_binary("\xff\xfe\0\0k\0\0\0", 8, 1, "zero byte"); /* UTF-32 */
+	expect_binary("#\0\n\0k\0", 6, 1, "zero byte");
+	expect_binary("a=b\nk\0", 6, 2, "zero byte");
 }
 
 static void bytes_above_127_stay(void **state)
@@ -169,6 +189,7 @@ int main(void)
 		cmocka_unit_test(a_backslash_joins_lines),
 		cmocka_unit_test(escapes_are_taken_away),
 		cmocka_unit_test(a_byte_order_mark_is_no_part_of_the_first_key),
+		cmocka_unit_test(damaged_or_unmarked_utf16_is_refused),
 		cmocka_unit_test(bytes_above_127_stay),
 		cmocka_unit_test(the_last_of_several_counts),
 		cmocka_unit_test(a_bad_escape_is_an_error_with_its_line),

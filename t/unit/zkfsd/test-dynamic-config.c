@@ -145,6 +145,29 @@ static void what_it_was_is_kept_once(void **state)
 	config_release(&config);
 }
 
+static void a_zoo_cfg_in_utf16_is_rewritten_in_utf8(void **state)
+{
+	char *text = mem_printf("server.1=a:1:2;2181\r\nserver.2=b:1:2;2181\r\ndataDir=%s/data\r\n"
+				"initLimit=5\r\nsyncLimit=2\r\nreconfigEnabled=true\r\n",
+				directory);
+	FILE *file = fopen(path_of("zoo.cfg"), "w");
+	struct config config;
+
+	assert_non_null(file);
+	assert_true(fputs("\xff\xfe", file) >= 0);
+	for (const char *at = text; *at; at++)
+		assert_int_equal(fwrite((char[]){*at, 0}, 1, 2, file), 2);
+	assert_int_equal(fclose(file), 0);
+	load(&config);
+	store(&config, MEMBERS "version=100000000");
+	assert_file("zoo.cfg.bak", text);
+	free(text);
+	config_release(&config);
+	load(&config);
+	assert_int_equal(config.server_count, 4);
+	config_release(&config);
+}
+
 static void a_failed_rewrite_keeps_the_file_in_use(void **state)
 {
 	struct config config;
@@ -305,6 +328,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(all_but_the_members_stays_in_zoo_cfg),
 		TEST(what_it_was_is_kept_once),
+		TEST(a_zoo_cfg_in_utf16_is_rewritten_in_utf8),
 		TEST(a_failed_rewrite_keeps_the_file_in_use),
 		TEST(a_client_port_of_zoo_cfg_stays),
 		TEST(a_zoo_cfg_that_cannot_be_written_stays),
