@@ -32,7 +32,7 @@ enum {
 static int check_tree_is_new(struct store *store, struct error *ret_error)
 {
 	struct store_tree_db tree;
-	int error = store_tree_open(&tree, &store->dir, 1, ret_error);
+	int error = store_tree_open(&tree, &store->fixed.dir, 1, ret_error);
 
 	if (!error && (tree.head.zxid != 0 || tree.head.row_count != 0))
 		error = store_db_damaged(&tree.db, ret_error, "state.db beside it is missing");
@@ -51,18 +51,18 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 		.standing = ZAB_EMPTY,
 		.log_ends = 1,
 	};
-	char *tree = store_dir_tree(&store->dir, state.generation);
+	char *tree = store_dir_tree(&store->fixed.dir, state.generation);
 	int error;
 
-	error = store_dir_check_new(&store->dir, ret_error);
+	error = store_dir_check_new(&store->fixed.dir, ret_error);
 	if (!error)
-		error = store_position_remove(&store->dir, ret_error);
+		error = store_position_remove(&store->fixed.dir, ret_error);
 	if (!error && disk_exists(tree))
 		error = check_tree_is_new(store, ret_error);
 	else if (!error)
-		error = store_tree_make(&store->dir, state.generation, 0, ret_error);
+		error = store_tree_make(&store->fixed.dir, state.generation, 0, ret_error);
 	if (!error)
-		error = store_state_make(&store->dir, &state, ret_error);
+		error = store_state_make(&store->fixed.dir, &state, ret_error);
 	free(tree);
 	return error;
 }
@@ -70,29 +70,30 @@ static int create(struct store *store, int64_t myid, struct error *ret_error)
 /* The standing of a copy is stored before the evidence is replaced. */
 static int open_state(struct store *store, struct error *ret_error)
 {
-	bool is_copy = !store->is_standalone && store_birth_shows_copy(&store->dir);
-	int error = store_state_open(&store->state_db, &store->dir, ret_error);
-	struct store_state_row row = store->state_db.row;
+	bool is_copy = !store->fixed.is_standalone && store_birth_shows_copy(&store->fixed.dir);
+	int error = store_state_open(&store->log_worker.state_db, &store->fixed.dir, ret_error);
+	struct store_state_row row = store->log_worker.state_db.row;
 
-	if (error || store->is_standalone)
+	if (error || store->fixed.is_standalone)
 		return error;
 	if (store_state_standing(&row) == ZAB_MEMBER &&
-	    (is_copy || store_position_of_copy(&store->dir, &row) != 0)) {
+	    (is_copy || store_position_of_copy(&store->fixed.dir, &row) != 0)) {
 		row.standing = ZAB_MOVED;
-		error = store_state_write(&store->state_db, &row, ret_error);
+		error = store_state_write(&store->log_worker.state_db, &row, ret_error);
 	}
 	if (!error)
-		store_birth_renew(&store->dir);
+		store_birth_renew(&store->fixed.dir);
 	return error;
 }
 
 static int open_tree(struct store *store, struct error *ret_error)
 {
-	char *path = store_dir_tree(&store->dir, store->generation);
+	char *path = store_dir_tree(&store->fixed.dir, store->shared.generation);
 	int error;
 
 	if (disk_exists(path))
-		error = store_tree_recover(&store->tree, &store->dir, store->generation, ret_error);
+		error = store_tree_recover(&store->tree_worker.tree, &store->fixed.dir,
+					   store->shared.generation, ret_error);
 	else
 		error = error_set(ret_error, -EBADMSG, "%s is missing", path);
 	free(path);
@@ -101,7 +102,7 @@ static int open_tree(struct store *store, struct error *ret_error)
 
 static void note_state(struct store *store, int64_t myid, enum store_log_place log_place)
 {
-	const struct store_state_row *row = &store->state_db.row;
+	const struct store_state_row *row = &store->log_worker.state_db.row;
 
 	store->state = (struct store_state){
 		.myid = myid != STORE_MYID_NONE ? myid : row->myid,
@@ -109,8 +110,8 @@ static void note_state(struct store *store, int64_t myid, enum store_log_place l
 		.current_epoch = row->current_epoch,
 		.generation = row->generation,
 		.base_zxid = row->base_zxid,
-		.tree_zxid = store->tree.head.zxid,
-		.tree_digest = store->tree.head.digest,
+		.tree_zxid = store->tree_worker.tree.head.zxid,
+		.tree_digest = store->tree_worker.tree.head.digest,
 		.log_place = log_place,
 	};
 }
@@ -138,37 +139,40 @@ static int open_files(struct store *store, const struct store_options *options,
 	enum store_log_place log_place;
 	int error;
 
-	error = store_dir_open(&store->dir, options, ret_error);
+	error = store_dir_open(&store->fixed.dir, options, ret_error);
 	if (error)
 		return error;
-	store->dir.vfs = store->vfs;
-	store->dir.accepts_copy = store->is_standalone;
-	store->dir.append_vfs = store->append_vfs.name;
-	if (store->dir.is_new)
+	store->fixed.dir.vfs = store->fixed.vfs;
+	store->fixed.dir.accepts_copy = store->fixed.is_standalone;
+	store->fixed.dir.append_vfs = store->fixed.append_vfs.name;
+	if (store->fixed.dir.is_new)
 		error = create(store, options->myid, ret_error);
 	if (!error)
 		error = open_state(store, ret_error);
 	if (!error)
-		error = store_state_check_myid(&store->dir, &store->state_db.row, options->myid,
-					       ret_error);
-	if (!error && standing_traits(store->state_db.row.standing).is_given_up)
-		error = store->is_standalone
-				? store_quarantine_refuse(store->dir.data, ret_error)
-				: store_quarantine_finish(&store->dir, &store->state_db.row,
+		error = store_state_check_myid(&store->fixed.dir, &store->log_worker.state_db.row,
+					       options->myid, ret_error);
+	if (!error && standing_traits(store->log_worker.state_db.row.standing).is_given_up)
+		error = store->fixed.is_standalone
+				? store_quarantine_refuse(store->fixed.dir.data, ret_error)
+				: store_quarantine_finish(&store->fixed.dir,
+							  &store->log_worker.state_db.row,
 							  ret_error);
 	if (error)
 		return error;
-	store->generation = store->state_db.row.generation;
-	store->last_generation = store->generation;
+	store->shared.generation = store->log_worker.state_db.row.generation;
+	store->last_generation = store->shared.generation;
 	error = open_tree(store, ret_error);
 	if (!error)
-		error = store_log_place_find(&store->dir, &store->state_db, store->tree.head.zxid,
-					     store->is_standalone, &log_place, ret_error);
+		error = store_log_place_find(&store->fixed.dir, &store->log_worker.state_db,
+					     store->tree_worker.tree.head.zxid,
+					     store->fixed.is_standalone, &log_place, ret_error);
 	if (!error)
 		note_state(store, options->myid, log_place);
-	if (!error && store->segment_size == 0)
-		store->segment_size = choose_segment_size(&store->dir);
-	store->append_vfs.full_size = (int64_t)store_segment_wal_size(store->segment_size);
+	if (!error && store->fixed.segment_size == 0)
+		store->fixed.segment_size = choose_segment_size(&store->fixed.dir);
+	store->fixed.append_vfs.full_size =
+		(int64_t)store_segment_wal_size(store->fixed.segment_size);
 	return error;
 }
 
@@ -205,26 +209,28 @@ static struct store *alloc_store(const struct store_options *options,
 {
 	struct store *store = mem_zalloc(sizeof(*store));
 
-	store->vfs = options->vfs ? mem_strdup(options->vfs) : NULL;
-	store_append_vfs_init(&store->append_vfs, store->vfs);
-	store->segment_size = options->segment_size;
-	store->keeps_format = options->keeps_format;
-	store->gathers = options->gathers;
-	store->is_standalone = options->myid == STORE_MYID_NONE;
-	store->events = all_events(events);
-	store->data = data;
-	list_init(&store->jobs);
+	store->shared.fixed = store->log_worker.fixed = store->tree_worker.fixed = &store->fixed;
+	store->log_worker.shared = store->tree_worker.shared = &store->shared;
+	store->fixed.vfs = options->vfs ? mem_strdup(options->vfs) : NULL;
+	store_append_vfs_init(&store->fixed.append_vfs, store->fixed.vfs);
+	store->fixed.segment_size = options->segment_size;
+	store->fixed.keeps_format = options->keeps_format;
+	store->fixed.gathers = options->gathers;
+	store->fixed.is_standalone = options->myid == STORE_MYID_NONE;
+	store->fixed.events = all_events(events);
+	store->fixed.data = data;
+	list_init(&store->shared.jobs);
 	list_init(&store->chores);
 	store->gather_due_us = INT64_MAX;
-	list_init(&store->stage_batches);
-	list_init(&store->voids);
+	list_init(&store->shared.stage_batches);
+	list_init(&store->shared.voids);
 	list_init(&store->early_writeouts);
-	list_init(&store->writeouts);
-	list_init(&store->written);
-	store_scrub_init(&store->scrub);
-	ASSERT(pthread_mutex_init(&store->mutex, NULL) == 0);
+	list_init(&store->shared.writeouts);
+	list_init(&store->shared.written);
+	store_scrub_init(&store->shared.scrub);
+	ASSERT(pthread_mutex_init(&store->shared.mutex, NULL) == 0);
 	for (size_t i = 0; i < 2; i++)
-		ASSERT(sem_init(&store->threads[i].wake, 0, 0) == 0);
+		ASSERT(sem_init(&store->shared.threads[i].wake, 0, 0) == 0);
 	return store;
 }
 
@@ -242,29 +248,29 @@ static void free_store(struct store *store)
 		store_tell_chore(store);
 	ASSERT(store->snapshot_count == 0);
 	store_release_generations(store);
-	store_segment_close(&store->segment);
-	store_position_close(&store->position);
-	store_tree_close(&store->tree);
-	store_state_close(&store->state_db);
-	store_dir_close(&store->dir);
-	list_for_each_safe (&store->jobs, at) {
+	store_segment_close(&store->log_worker.segment);
+	store_position_close(&store->log_worker.position);
+	store_tree_close(&store->tree_worker.tree);
+	store_state_close(&store->log_worker.state_db);
+	store_dir_close(&store->fixed.dir);
+	list_for_each_safe (&store->shared.jobs, at) {
 		list_remove(at);
 		store_job_free(list_item(at, struct store_job, link));
 	}
-	store_job_free(store->free_jobs[0]);
-	store_job_free(store->free_jobs[1]);
+	store_job_free(store->shared.free_jobs[0]);
+	store_job_free(store->shared.free_jobs[1]);
 	free_writeouts(&store->early_writeouts);
-	free_writeouts(&store->writeouts);
-	free_writeouts(&store->written);
+	free_writeouts(&store->shared.writeouts);
+	free_writeouts(&store->shared.written);
 	store_lag_release(&store->lag);
-	free(store->segments);
-	free(store->news);
-	store_scrub_release(&store->scrub);
+	free(store->shared.segments);
+	free(store->shared.news);
+	store_scrub_release(&store->shared.scrub);
 	for (size_t i = 0; i < 2; i++)
-		ASSERT(sem_destroy(&store->threads[i].wake) == 0);
-	ASSERT(pthread_mutex_destroy(&store->mutex) == 0);
-	store_append_vfs_release(&store->append_vfs);
-	free(store->vfs);
+		ASSERT(sem_destroy(&store->shared.threads[i].wake) == 0);
+	ASSERT(pthread_mutex_destroy(&store->shared.mutex) == 0);
+	store_append_vfs_release(&store->fixed.append_vfs);
+	free(store->fixed.vfs);
 	free(store);
 }
 
@@ -320,8 +326,8 @@ static int recover_log(struct store *store, const struct store_loader *loader, v
 		.data = &replay,
 	};
 
-	return store_recover_log(&store->dir, &store->state_db.row, store->state.tree_zxid,
-				 &handler, ret_recovered, ret_error);
+	return store_recover_log(&store->fixed.dir, &store->log_worker.state_db.row,
+				 store->state.tree_zxid, &handler, ret_recovered, ret_error);
 }
 
 /*
@@ -330,12 +336,12 @@ static int recover_log(struct store *store, const struct store_loader *loader, v
  */
 static int resync_log(struct store *store, struct error *ret_error)
 {
-	const struct store_state_row *row = &store->state_db.row;
-	char *path = store_dir_log(&store->dir, row->generation, row->segment_zxid);
+	const struct store_state_row *row = &store->log_worker.state_db.row;
+	char *path = store_dir_log(&store->fixed.dir, row->generation, row->segment_zxid);
 	int error = 0;
 
 	if ((!row->log_ends || row->truncate_zxid != STORE_TRUNCATE_NONE) && disk_exists(path))
-		error = store_resync(store->vfs, path, true, ret_error);
+		error = store_resync(store->fixed.vfs, path, true, ret_error);
 	free(path);
 	return error;
 }
@@ -346,19 +352,19 @@ static int resync_log(struct store *store, struct error *ret_error)
  */
 static int finish_begun(struct store *store, struct error *ret_error)
 {
-	const struct store_state_row *row = &store->state_db.row;
+	const struct store_state_row *row = &store->log_worker.state_db.row;
 	int error = 0;
 
 	if (row->truncate_zxid != STORE_TRUNCATE_NONE &&
 	    store->state.tree_zxid > row->truncate_zxid)
 		return store_db_damaged(
-			&store->tree.db, ret_error,
+			&store->tree_worker.tree.db, ret_error,
 			"its zxid is 0x%" PRIx64 ", but the log was truncated to 0x%" PRIx64,
 			(uint64_t)store->state.tree_zxid, (uint64_t)row->truncate_zxid);
-	error = store_truncate_finish(&store->dir, &store->state_db, ret_error);
+	error = store_truncate_finish(&store->fixed.dir, &store->log_worker.state_db, ret_error);
 	if (!error && row->base_zxid > 0)
-		error = store_dir_remove_logs(&store->dir, store->generation, 0, row->base_zxid,
-					      ret_error);
+		error = store_dir_remove_logs(&store->fixed.dir, store->shared.generation, 0,
+					      row->base_zxid, ret_error);
 	return error;
 }
 
@@ -369,7 +375,7 @@ static int finish_begun(struct store *store, struct error *ret_error)
  */
 static enum zab_standing derive_standing(const struct store *store, zxid_t logged_zxid)
 {
-	const struct store_state_row *row = &store->state_db.row;
+	const struct store_state_row *row = &store->log_worker.state_db.row;
 
 	if (row->current_epoch == 0 && logged_zxid == 0)
 		return ZAB_EMPTY;
@@ -382,7 +388,7 @@ static enum zab_standing derive_standing(const struct store *store, zxid_t logge
 
 static enum zab_standing standing_of(const struct store *store, zxid_t logged_zxid)
 {
-	const struct store_state_row *row = &store->state_db.row;
+	const struct store_state_row *row = &store->log_worker.state_db.row;
 	enum zab_standing standing = (enum zab_standing)row->standing;
 
 	if (row->standing == STORE_STANDING_UNKNOWN)
@@ -394,7 +400,7 @@ static enum zab_standing standing_of(const struct store *store, zxid_t logged_zx
 	 * A server is started alone to say that its data counts, whatever became of the ensemble
 	 * that was forming; and the part of a history that an empty one has is applied now.
 	 */
-	if (store->is_standalone &&
+	if (store->fixed.is_standalone &&
 	    (standing == ZAB_FORMING || (standing == ZAB_EMPTY && logged_zxid > 0)))
 		return ZAB_ALONE;
 	return standing;
@@ -407,7 +413,7 @@ static enum zab_standing standing_of(const struct store *store, zxid_t logged_zx
 static int tidy(struct store *store, const struct store_recovered *recovered,
 		struct error *ret_error)
 {
-	struct store_state_row row = store->state_db.row;
+	struct store_state_row row = store->log_worker.state_db.row;
 	char *empty;
 	int error = 0;
 
@@ -418,46 +424,48 @@ static int tidy(struct store *store, const struct store_recovered *recovered,
 	row.segment_zxid = 0;
 	if (recovered->segment_count > 0)
 		row.segment_zxid = recovered->segments[recovered->segment_count - 1].first_zxid;
-	if (memcmp(&row, &store->state_db.row, sizeof(row)) != 0)
-		error = store_state_write(&store->state_db, &row, ret_error);
+	if (memcmp(&row, &store->log_worker.state_db.row, sizeof(row)) != 0)
+		error = store_state_write(&store->log_worker.state_db, &row, ret_error);
 	if (!error && recovered->empty_segment) {
-		empty = store_dir_log(&store->dir, store->generation, recovered->empty_segment);
-		error = store_dir_remove(&store->dir, empty, ret_error);
+		empty = store_dir_log(&store->fixed.dir, store->shared.generation,
+				      recovered->empty_segment);
+		error = store_dir_remove(&store->fixed.dir, empty, ret_error);
 		free(empty);
 	}
 	if (!error)
-		error = store_dir_remove_void(&store->dir, store->generation, ret_error);
+		error = store_dir_remove_void(&store->fixed.dir, store->shared.generation,
+					      ret_error);
 	return error;
 }
 
 /* A copied record describes the original's log, which differs from this one from now on. */
 static int adopt_copy(struct store *store, struct error *ret_error)
 {
-	const struct store_state_row *row = &store->state_db.row;
-	zxid_t recorded_zxid = store_position_of_copy(&store->dir, row);
+	const struct store_state_row *row = &store->log_worker.state_db.row;
+	zxid_t recorded_zxid = store_position_of_copy(&store->fixed.dir, row);
 
-	store_position_warn_of_copy(store->dir.data, row->logged_zxid, recorded_zxid);
-	return recorded_zxid ? store_position_remove(&store->dir, ret_error) : 0;
+	store_position_warn_of_copy(store->fixed.dir.data, row->logged_zxid, recorded_zxid);
+	return recorded_zxid ? store_position_remove(&store->fixed.dir, ret_error) : 0;
 }
 
 static void note_recovered(struct store *store, const struct store_recovered *recovered)
 {
-	store->segments = recovered->segments;
-	store->segment_count = recovered->segment_count;
-	store->tree_zxid = store->state.tree_zxid;
-	store->is_tree_durable = !store->tree.needs_resync;
+	store->shared.segments = recovered->segments;
+	store->shared.segment_count = recovered->segment_count;
+	store->shared.tree_zxid = store->state.tree_zxid;
+	store->shared.is_tree_durable = !store->tree_worker.tree.needs_resync;
 	store->state.logged_zxid = recovered->logged_zxid;
 	store->state.committed_zxid = recovered->committed_zxid;
 	store->state.has_torn_log = recovered->is_torn;
-	store->state.standing = (enum zab_standing)store->state_db.row.standing;
-	store->state.marks = store->state_db.row.marks;
+	store->state.standing = (enum zab_standing)store->log_worker.state_db.row.standing;
+	store->state.marks = store->log_worker.state_db.row.marks;
 	store->handed_zxid = store->state.tree_zxid;
 	store->appended_zxid = recovered->logged_zxid;
-	store->durable_zxid = recovered->logged_zxid;
-	store->next = STORE_NEXT_WANTED;
+	store->shared.durable_zxid = recovered->logged_zxid;
+	store->shared.next = STORE_NEXT_WANTED;
 	store->is_loaded = true;
-	store_scrub_note_held(store, STORE_HELD_STATE, &store->state_db.db);
-	store_scrub_note_held(store, STORE_HELD_TREE, &store->tree.db);
+	store_scrub_note_held(&store->shared, STORE_HELD_STATE, &store->log_worker.state_db.db);
+	store_scrub_note_held(&store->shared, STORE_HELD_TREE, &store->tree_worker.tree.db);
 }
 
 int store_load(struct store *store, const struct store_loader *loader, void *data,
@@ -471,22 +479,23 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 	if (!error)
 		error = finish_begun(store, ret_error);
 	if (!error)
-		error = store_tree_load(&store->tree, loader, data, ret_error);
+		error = store_tree_load(&store->tree_worker.tree, loader, data, ret_error);
 	if (!error)
 		error = recover_log(store, loader, data, &recovered, ret_error);
 	if (error)
 		return error;
 	/* What the truncation changed. */
-	store->state.base_zxid = store->state_db.row.base_zxid;
-	if (!store->is_standalone)
-		recovered.is_torn =
-			store_position_doubt(&store->position, &store->dir, recovered.is_torn);
+	store->state.base_zxid = store->log_worker.state_db.row.base_zxid;
+	if (!store->fixed.is_standalone)
+		recovered.is_torn = store_position_doubt(&store->log_worker.position,
+							 &store->fixed.dir, recovered.is_torn);
 	error = tidy(store, &recovered, ret_error);
 	if (!error)
 		error = adopt_copy(store, ret_error);
-	if (!error && store->tree.db.format != STORE_TREE_FORMAT && !store->keeps_format)
-		error = store_convert_tree(&store->tree, &store->dir, store->generation,
-					   STORE_TREE_FORMAT, ret_error);
+	if (!error && store->tree_worker.tree.db.format != STORE_TREE_FORMAT &&
+	    !store->fixed.keeps_format)
+		error = store_convert_tree(&store->tree_worker.tree, &store->fixed.dir,
+					   store->shared.generation, STORE_TREE_FORMAT, ret_error);
 	if (error)
 		free(recovered.segments);
 	else
@@ -498,7 +507,7 @@ int store_load(struct store *store, const struct store_loader *loader, void *dat
 
 void store_start(struct store *store)
 {
-	ASSERT(store->is_loaded && !store->threads[0].is_running);
+	ASSERT(store->is_loaded && !store->has_threads);
 	if (store_is_plain())
 		log_warn("store",
 			 "using plain SQLite %s, because %s: commits are slower, and damage to the "
@@ -509,7 +518,7 @@ void store_start(struct store *store)
 
 bool store_step(struct store *store, enum store_worker worker)
 {
-	ASSERT(store->is_loaded && !store->threads[0].is_running);
+	ASSERT(store->is_loaded && !store->has_threads);
 	return store_work(store, worker);
 }
 
@@ -524,15 +533,15 @@ struct news {
 static void take_news(struct store *store, struct news *ret_news)
 {
 	list_init(&ret_news->written);
-	store_lock(store);
-	ret_news->done = store->news;
-	ret_news->count = store->news_count;
-	ret_news->has_failed = store->has_failed;
-	list_splice(&ret_news->written, &store->written);
-	store->news = NULL;
-	store->news_count = 0;
-	store->news_capacity = 0;
-	store_unlock(store);
+	store_lock(&store->shared);
+	ret_news->done = store->shared.news;
+	ret_news->count = store->shared.news_count;
+	ret_news->has_failed = store->shared.has_failed;
+	list_splice(&ret_news->written, &store->shared.written);
+	store->shared.news = NULL;
+	store->shared.news_count = 0;
+	store->shared.news_capacity = 0;
+	store_unlock(&store->shared);
 }
 
 static void tell_tree(struct store *store, struct store_writeout *written)
@@ -542,10 +551,10 @@ static void tell_tree(struct store *store, struct store_writeout *written)
 	store->writeout_count--;
 	store->writeouts_size -= store_writeout_size(written);
 	store_lag_pass(&store->lag, written->zxid);
-	if (store->events.tree_took)
-		store->events.tree_took(written->took_us, store->data);
+	if (store->fixed.events.tree_took)
+		store->fixed.events.tree_took(written->took_us, store->fixed.data);
 	store_writeout_free(written);
-	store->events.tree_durable(store->state.tree_zxid, store->data);
+	store->fixed.events.tree_durable(store->state.tree_zxid, store->fixed.data);
 }
 
 /* The tree on disk must never be ahead of the log. */
@@ -555,10 +564,10 @@ static void release_writeouts(struct store *store)
 		if (list_item(at, struct store_writeout, link)->zxid > store->state.logged_zxid)
 			return;
 		list_remove(at);
-		store_lock(store);
-		list_append(&store->writeouts, at);
-		store_wake(store, STORE_TREE_WORKER);
-		store_unlock(store);
+		store_lock(&store->shared);
+		list_append(&store->shared.writeouts, at);
+		store_wake(&store->shared, STORE_TREE_WORKER);
+		store_unlock(&store->shared);
 	}
 }
 
@@ -568,18 +577,18 @@ static void tell_log(struct store *store, const struct store_news *done)
 	gather_durable(&store->gather, done->count, done->took_us, usec_monotonic());
 	if (done->took_us > store->slowest_us)
 		store->slowest_us = done->took_us;
-	if (store->events.log_took)
-		store->events.log_took(done->took_us, done->count, store->data);
+	if (store->fixed.events.log_took)
+		store->fixed.events.log_took(done->took_us, done->count, store->fixed.data);
 	if (done->generation == store->staged_generation)
 		store->staged_logged_zxid = done->zxid;
 	else if (done->generation == store->state.generation)
 		store->state.logged_zxid = done->zxid;
 	else
 		return;
-	if (store->is_standalone && !store->staged_generation)
+	if (store->fixed.is_standalone && !store->staged_generation)
 		store->state.standing = ZAB_ALONE;
 	release_writeouts(store);
-	store->events.log_durable(done->zxid, store->data);
+	store->fixed.events.log_durable(done->zxid, store->fixed.data);
 }
 
 static void tell_done(struct store *store, const struct store_news *done)
@@ -591,7 +600,7 @@ static void tell_done(struct store *store, const struct store_news *done)
 	case STORE_JOB_TRUNCATE:
 		store->state.logged_zxid = done->zxid;
 		store->state.base_zxid = done->base_zxid;
-		store->events.truncated(store->data);
+		store->fixed.events.truncated(store->fixed.data);
 		break;
 	case STORE_JOB_CHORE:
 		store_tell_chore(store);
@@ -602,11 +611,11 @@ static void tell_done(struct store *store, const struct store_news *done)
 		break;
 	case STORE_JOB_INSTALL:
 		store_tell_installed(store);
-		store->events.epochs_durable(store->data);
+		store->fixed.events.epochs_durable(store->fixed.data);
 		break;
 	default:
 		ASSERT(done->type == STORE_JOB_EPOCHS);
-		store->events.epochs_durable(store->data);
+		store->fixed.events.epochs_durable(store->fixed.data);
 	}
 }
 
@@ -626,7 +635,7 @@ void store_poll(struct store *store)
 	free(news.done);
 	if (news.has_failed && !store->has_told_failure) {
 		store->has_told_failure = true;
-		store->events.failed(store->failure.text, store->data);
+		store->fixed.events.failed(store->shared.failure.text, store->fixed.data);
 	}
 }
 
@@ -634,20 +643,20 @@ void store_poll(struct store *store)
  */
 static void note_close(struct store *store)
 {
-	struct store_state_row row = store->state_db.row;
+	struct store_state_row row = store->log_worker.state_db.row;
 	struct error why;
 
-	row.logged_zxid = store->durable_zxid;
+	row.logged_zxid = store->shared.durable_zxid;
 	row.log_ends = 1;
 	/* All that is lost with it is that knowledge; the process ends anyway. */
-	if (!store->state_db.row.log_ends)
-		(void)store_state_write(&store->state_db, &row, &why);
+	if (!store->log_worker.state_db.row.log_ends)
+		(void)store_state_write(&store->log_worker.state_db, &row, &why);
 	else
-		(void)store_state_checkpoint(&store->state_db, &why);
-	if (row.standing != ZAB_LOGLESS && store->state_db.row.log_ends)
-		(void)store_position_remove(&store->dir, &why);
-	if (!store->is_standalone)
-		store_birth_renew(&store->dir);
+		(void)store_state_checkpoint(&store->log_worker.state_db, &why);
+	if (row.standing != ZAB_LOGLESS && store->log_worker.state_db.row.log_ends)
+		(void)store_position_remove(&store->fixed.dir, &why);
+	if (!store->fixed.is_standalone)
+		store_birth_renew(&store->fixed.dir);
 }
 
 void store_close(struct store *store)
@@ -658,14 +667,14 @@ void store_close(struct store *store)
 	store_repair_abort(store);
 	if (store->staged_generation && !store->is_installing)
 		store_abort_generation(store);
-	if (store->threads[0].is_running)
+	if (store->has_threads)
 		store_stop_threads(store);
-	store->is_stopping = true;
+	store->shared.is_stopping = true;
 	/* What the one waits for the other may have finished last. */
 	while (store->is_loaded &&
 	       (store_work(store, STORE_LOG_WORKER) || store_work(store, STORE_TREE_WORKER)))
 		;
-	if (store->is_loaded && !store->has_failed)
+	if (store->is_loaded && !store->shared.has_failed)
 		note_close(store);
 	free_store(store);
 }
@@ -681,7 +690,7 @@ struct store_lag store_lag(const struct store *store)
 {
 	struct store_lag lag = store->lag.sum;
 
-	lag.size_max = store->segment_size;
+	lag.size_max = store->fixed.segment_size;
 	return lag;
 }
 

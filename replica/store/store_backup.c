@@ -230,7 +230,7 @@ static int read_copy(struct backup *backup, const char *directory, size_t *ret_c
 	*ret_count = 0;
 	error = store_load(store, &loader, ret_count, backup->ret_error);
 	if (!error && !backup->is_evidence)
-		error = store_tree_check_structure(&store->tree, backup->ret_error);
+		error = store_tree_check_structure(&store->tree_worker.tree, backup->ret_error);
 	if (!error && store_state(store)->logged_zxid != backup->last_zxid)
 		error = error_set(backup->ret_error, -EIO,
 				  "the copy in %s does not end at zxid 0x%" PRIx64, directory,

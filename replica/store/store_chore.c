@@ -19,27 +19,27 @@ void store_add_chore(struct store *store, struct store_chore *chore)
 {
 	struct error why;
 
-	if (!store->threads[STORE_LOG_WORKER].is_running) {
-		if (!store->has_failed && chore->run(chore, &why) < 0)
-			store_fail(store, &why);
+	if (!store->has_threads) {
+		if (!store->shared.has_failed && chore->run(chore, &why) < 0)
+			store_fail(&store->shared, &why);
 		chore->done(chore);
 		return;
 	}
 	list_append(&store->chores, &chore->link);
-	store_lock(store);
+	store_lock(&store->shared);
 	store_new_job(store, STORE_JOB_CHORE)->chore = chore;
-	store->chores_to_run++;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store->shared.chores_to_run++;
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 static bool will_run_chores(struct store *store)
 {
 	bool will_run;
 
-	store_lock(store);
-	will_run = store->chores_to_run > 0 && !store->has_failed;
-	store_unlock(store);
+	store_lock(&store->shared);
+	will_run = store->shared.chores_to_run > 0 && !store->shared.has_failed;
+	store_unlock(&store->shared);
 	return will_run;
 }
 

@@ -6,9 +6,9 @@
 
 void store_wake_to_commit(struct store *store)
 {
-	store->wanted = 0;
+	store->shared.wanted_count = 0;
 	store->gather_due_us = INT64_MAX;
-	store_wake(store, STORE_LOG_WORKER);
+	store_wake(&store->shared, STORE_LOG_WORKER);
 }
 
 void store_cork(struct store *store)
@@ -23,15 +23,16 @@ void store_cork(struct store *store)
  */
 static void set_wanted(struct store *store)
 {
-	const struct store_job *open = store_open_job(store);
+	const struct store_job *open = store_open_job(&store->shared);
 	size_t waiting = open ? open->batch.count : 0;
 	int64_t now_us = usec_monotonic();
 
-	if (store->gather_due_us <= now_us && waiting < store->wanted)
+	if (store->gather_due_us <= now_us && waiting < store->shared.wanted_count)
 		gather_missed(&store->gather);
-	store->wanted = gather_wanted(&store->gather, waiting, now_us);
+	store->shared.wanted_count = gather_wanted(&store->gather, waiting, now_us);
 	store->gather_due_us = INT64_MAX;
-	if (0 < waiting && waiting < store->wanted && waiting == store->gather.in_flight)
+	if (0 < waiting && waiting < store->shared.wanted_count &&
+	    waiting == store->gather.in_flight)
 		store->gather_due_us = store->gather.until_us;
 }
 
@@ -41,13 +42,14 @@ void store_uncork(struct store *store)
 
 	ASSERT(store->is_corked);
 	store->is_corked = false;
-	store_lock(store);
-	if (store->gathers)
+	store_lock(&store->shared);
+	if (store->fixed.gathers)
 		set_wanted(store);
-	stops_waiting = store_has_job(store) && store_stops_waiting(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	stops_waiting = store_has_job(&store->shared) &&
+			store_stops_waiting(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 	if (stops_waiting)
-		store_post(store, STORE_LOG_WORKER);
+		store_post(&store->shared, STORE_LOG_WORKER);
 }
 
 int64_t store_take_slowest_us(struct store *store)

@@ -26,12 +26,12 @@ void store_begin_generation(struct store *store, zxid_t base_zxid)
 	store->staged_base_zxid = base_zxid;
 	store->staged_logged_zxid = base_zxid;
 	store->valid_appended_zxid = store->appended_zxid;
-	store_lock(store);
+	store_lock(&store->shared);
 	job = store_new_job(store, STORE_JOB_BEGIN);
 	job->generation = store->staged_generation;
 	job->zxid = base_zxid;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 	store->appended_zxid = base_zxid;
 }
 
@@ -53,11 +53,11 @@ void store_hand_over_batch(struct store *store)
 	struct store_stage_batch *batch = store->filling;
 
 	store->filling = NULL;
-	store_lock(store);
-	list_append(&store->stage_batches, &batch->link);
-	store->stage_size += batch->size;
-	store_wake(store, STORE_TREE_WORKER);
-	store_unlock(store);
+	store_lock(&store->shared);
+	list_append(&store->shared.stage_batches, &batch->link);
+	store->shared.stage_size += batch->size;
+	store_wake(&store->shared, STORE_TREE_WORKER);
+	store_unlock(&store->shared);
 }
 
 size_t store_stage_change(struct store *store, uint32_t generation,
@@ -71,7 +71,7 @@ size_t store_stage_change(struct store *store, uint32_t generation,
 	copied.blob = NULL; /* The tree worker frees the batch, and must not release a blob. */
 	store_writeout_add(batch->rows, &copied);
 	batch->size += size;
-	if (batch->size >= store->segment_size / BATCH_SHARE)
+	if (batch->size >= store->fixed.segment_size / BATCH_SHARE)
 		store_hand_over_batch(store);
 	return size;
 }
@@ -101,9 +101,9 @@ bool store_can_stage(struct store *store)
 {
 	bool has_room;
 
-	store_lock(store);
-	has_room = store->stage_size < STORE_STAGE_SIZE_MAX;
-	store_unlock(store);
+	store_lock(&store->shared);
+	has_room = store->shared.stage_size < STORE_STAGE_SIZE_MAX;
+	store_unlock(&store->shared);
 	return has_room;
 }
 
@@ -122,11 +122,11 @@ void store_install_generation(struct store *store, uint64_t digest,
 	store_hand_over_batch(store);
 	store->is_installing = true;
 	store->staged_digest = digest;
-	store_lock(store);
+	store_lock(&store->shared);
 	job = store_new_epochs_job(store, STORE_JOB_INSTALL, epochs);
 	job->generation = store->staged_generation;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 /* The tree that was handed over before the generation was begun is told by now. */
@@ -151,17 +151,17 @@ void store_drop_batches(struct store *store, uint32_t generation)
 {
 	store_stage_batch_free(store->filling);
 	store->filling = NULL;
-	store_lock(store);
-	list_for_each_safe (&store->stage_batches, at) {
+	store_lock(&store->shared);
+	list_for_each_safe (&store->shared.stage_batches, at) {
 		struct store_stage_batch *batch = list_item(at, struct store_stage_batch, link);
 
 		if (batch->generation < generation)
 			continue;
 		list_remove(at);
-		store->stage_size -= batch->size;
+		store->shared.stage_size -= batch->size;
 		store_stage_batch_free(batch);
 	}
-	store_unlock(store);
+	store_unlock(&store->shared);
 }
 
 void store_abort_generation(struct store *store)
@@ -172,19 +172,19 @@ void store_abort_generation(struct store *store)
 	store->staged_lag = (struct store_lag_meter){0};
 	store->staged_generation = 0;
 	store->appended_zxid = store->valid_appended_zxid;
-	store_lock(store);
+	store_lock(&store->shared);
 	(void)store_new_job(store, STORE_JOB_ABORT);
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 void store_release_generations(struct store *store)
 {
 	store_drop_batches(store, 0);
 	store_lag_release(&store->staged_lag);
-	store_tree_close(&store->staged_tree);
-	free(store->parked.segments);
-	list_for_each_safe (&store->voids, at) {
+	store_tree_close(&store->tree_worker.staged_tree);
+	free(store->shared.parked.segments);
+	list_for_each_safe (&store->shared.voids, at) {
 		list_remove(at);
 		free(list_item(at, struct store_void, link));
 	}

@@ -7,25 +7,25 @@
 
 struct store_job *store_new_job(struct store *store, enum store_job_type type)
 {
-	struct store_job *job = store->free_jobs[0];
+	struct store_job *job = store->shared.free_jobs[0];
 
-	store->free_jobs[0] = store->free_jobs[1];
-	store->free_jobs[1] = NULL;
+	store->shared.free_jobs[0] = store->shared.free_jobs[1];
+	store->shared.free_jobs[1] = NULL;
 	if (!job) {
 		job = mem_zalloc(sizeof(*job));
 		store_batch_init(&job->batch);
 	}
 	job->type = type;
 	store_batch_reset(&job->batch, store->appended_zxid);
-	list_append(&store->jobs, &job->link);
-	store->jobs_in_hand++;
+	list_append(&store->shared.jobs, &job->link);
+	store->shared.jobs_in_hand++;
 	return job;
 }
 
 /* With the mutex held: the job that the transaction goes with. */
 static struct store_job *job_for(struct store *store, struct bytes txn)
 {
-	struct store_job *open = store_open_job(store);
+	struct store_job *open = store_open_job(&store->shared);
 
 	if (!open || !store_batch_has_room(&open->batch, txn))
 		return store_new_job(store, STORE_JOB_BATCH);
@@ -38,7 +38,7 @@ void store_queue_txn(struct store *store, zxid_t zxid, struct bytes txn, zxid_t 
 	size_t size_before = job->batch.txns.size;
 
 	store_batch_add(&job->batch, zxid, txn, committed);
-	store->queue_size += job->batch.txns.size - size_before;
+	store->shared.queue_size += job->batch.txns.size - size_before;
 	store->appended_zxid = zxid;
 	gather_appended(&store->gather);
 }
@@ -50,15 +50,15 @@ int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t comm
 	ASSERT(store->is_loaded && zxid > store->appended_zxid && zxid > 0);
 	if (bytes_size(txn) > STORE_TXN_SIZE_MAX)
 		return -EMSGSIZE;
-	store_lock(store);
-	if (store->queue_size + bytes_size(txn) > STORE_QUEUE_SIZE_MAX) {
+	store_lock(&store->shared);
+	if (store->shared.queue_size + bytes_size(txn) > STORE_QUEUE_SIZE_MAX) {
 		error = -ENOBUFS;
 	} else {
 		store_queue_txn(store, zxid, txn, committed);
 		if (!store->is_corked)
 			store_wake_to_commit(store);
 	}
-	store_unlock(store);
+	store_unlock(&store->shared);
 	if (error)
 		return error;
 	store_lag_add(store->staged_generation ? &store->staged_lag : &store->lag, zxid,
@@ -70,9 +70,9 @@ size_t store_queue_size(struct store *store)
 {
 	size_t size;
 
-	store_lock(store);
-	size = store->queue_size;
-	store_unlock(store);
+	store_lock(&store->shared);
+	size = store->shared.queue_size;
+	store_unlock(&store->shared);
 	return size;
 }
 
@@ -99,18 +99,18 @@ struct store_job *store_new_epochs_job(struct store *store, enum store_job_type 
 void store_set_epochs(struct store *store, const struct store_epochs *epochs)
 {
 	ASSERT(store->is_loaded);
-	store_lock(store);
+	store_lock(&store->shared);
 	(void)store_new_epochs_job(store, STORE_JOB_EPOCHS, epochs);
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 void store_checkpoint_epochs(struct store *store)
 {
-	store_lock(store);
+	store_lock(&store->shared);
 	(void)store_new_job(store, STORE_JOB_CHECKPOINT); /* It has no fields. */
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 void store_truncate(struct store *store, zxid_t zxid)
@@ -122,9 +122,9 @@ void store_truncate(struct store *store, zxid_t zxid)
 	       zxid <= store->appended_zxid);
 	store->appended_zxid = zxid;
 	store_lag_cut(&store->lag, zxid);
-	store_lock(store);
+	store_lock(&store->shared);
 	job = store_new_job(store, STORE_JOB_TRUNCATE);
 	job->zxid = zxid;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }

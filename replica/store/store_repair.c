@@ -23,26 +23,26 @@ int store_repair_begin(struct store *store, struct error *ret_error)
 	int error;
 
 	ASSERT(store->is_loaded && store->repair.phase == STORE_REPAIR_NONE);
-	store_lock(store);
-	is_changing = store->staged_generation != 0 || store_is_changing_generation(store);
-	store_unlock(store);
+	store_lock(&store->shared);
+	is_changing = store->staged_generation != 0 || store_is_changing_generation(&store->shared);
+	store_unlock(&store->shared);
 	if (is_changing)
 		return -EAGAIN;
-	error = store_dir_check_place(&store->dir, ret_error);
+	error = store_dir_check_place(&store->fixed.dir, ret_error);
 	if (error)
 		return error;
 	if (store_scrub_finds_other_store(store))
 		return error_set(
 			ret_error, -EEXIST,
 			"%s now has other databases; move them away to keep the server's data",
-			store->dir.data);
-	store_lock(store);
-	store->scrub.is_repairing = true;
+			store->fixed.dir.data);
+	store_lock(&store->shared);
+	store->shared.scrub.is_repairing = true;
 	/* The spare segment may be among the missing files. */
-	if (store->scrub.report.lacks_files && store->next == STORE_NEXT_READY)
-		store->next = STORE_NEXT_WANTED;
-	store_wake(store, STORE_TREE_WORKER);
-	store_unlock(store);
+	if (store->shared.scrub.report.lacks_files && store->shared.next == STORE_NEXT_READY)
+		store->shared.next = STORE_NEXT_WANTED;
+	store_wake(&store->shared, STORE_TREE_WORKER);
+	store_unlock(&store->shared);
 	store->repair = (struct store_repair){
 		.phase = STORE_REPAIR_COPYING,
 		.generation = ++store->last_generation,
@@ -75,9 +75,9 @@ bool store_repair_is_ready(struct store *store)
 
 	if (store->repair.unsynced_size > 0)
 		sync_rows(store);
-	store_lock(store);
-	is_written = store->stage_size == 0;
-	store_unlock(store);
+	store_lock(&store->shared);
+	is_written = store->shared.stage_size == 0;
+	store_unlock(&store->shared);
 	return is_written && store->writeout_count == 0 && !store_has_chores(store);
 }
 
@@ -99,7 +99,7 @@ static void queue_switch(struct store *store, zxid_t zxid, const struct history 
 	zxid_t previous_zxid = first > 0 ? history_at(log, first - 1)->zxid : log->base;
 	struct store_job *job;
 
-	store_lock(store);
+	store_lock(&store->shared);
 	job = store_new_job(store, STORE_JOB_BEGIN);
 	job->generation = store->repair.generation;
 	job->zxid = zxid;
@@ -110,8 +110,8 @@ static void queue_switch(struct store *store, zxid_t zxid, const struct history 
 	job = store_new_job(store, STORE_JOB_RENEW);
 	job->generation = store->repair.generation;
 	job->zxid = previous_zxid;
-	store_wake(store, STORE_LOG_WORKER);
-	store_unlock(store);
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
 }
 
 void store_repair_finish(struct store *store, zxid_t zxid, uint64_t digest,
@@ -144,7 +144,7 @@ void store_tell_repaired(struct store *store)
 	store->state.tree_digest = repair->digest;
 	store->writeout_count--;
 	store_lag_pass(&store->lag, repair->zxid);
-	store->events.tree_durable(repair->zxid, store->data);
+	store->fixed.events.tree_durable(repair->zxid, store->fixed.data);
 }
 
 void store_repair_abort(struct store *store)
@@ -153,10 +153,10 @@ void store_repair_abort(struct store *store)
 		return;
 	store->repair.phase = STORE_REPAIR_NONE;
 	store_drop_batches(store, store->repair.generation);
-	store_lock(store);
-	store_add_void(store, store->repair.generation, 0);
-	store->scrub.is_repairing = false;
-	store_unlock(store);
+	store_lock(&store->shared);
+	store_add_void(&store->shared, store->repair.generation, 0);
+	store->shared.scrub.is_repairing = false;
+	store_unlock(&store->shared);
 }
 
 /* ---- the limit ---- */

@@ -168,7 +168,7 @@ static int write_myid(const char *path, int64_t myid, struct error *ret_error)
 
 int store_repair_directories(struct store *store, struct error *ret_error)
 {
-	const struct store_dir *dir = &store->dir;
+	const struct store_dir *dir = &store->fixed.dir;
 	struct place places[] = {
 		{.path = dir->data, .fd = dir->data_fd, .parent = parent_of(dir->data)},
 		{.path = dir->log, .fd = dir->log_fd, .parent = parent_of(dir->log)},
@@ -179,12 +179,12 @@ int store_repair_directories(struct store *store, struct error *ret_error)
 
 	for (size_t i = 0; !error && i < count; i++)
 		error = examine(&places[i], ret_error);
-	if (!error && !store->is_standalone)
+	if (!error && !store->fixed.is_standalone)
 		error = check_myid(myid_path, store->state.myid, ret_error);
 	for (size_t i = 0; !error && i < count; i++)
 		if (places[i].is_lost)
 			error = make_again(&places[i], ret_error);
-	if (!error && !store->is_standalone)
+	if (!error && !store->fixed.is_standalone)
 		error = write_myid(myid_path, store->state.myid, ret_error);
 	free(myid_path);
 	free(places[0].parent);
@@ -196,5 +196,5 @@ bool store_has_directories(const struct store *store)
 {
 	struct error why;
 
-	return store_dir_check_place(&store->dir, &why) == 0;
+	return store_dir_check_place(&store->fixed.dir, &why) == 0;
 }

@@ -22,69 +22,69 @@ static bool has_changed(const char *path, struct stat *last)
 	return !is_same;
 }
 
-static bool may_have_lost_files(struct store *store, enum store_worker worker)
+static bool may_have_lost_files(struct store_shared *shared, struct stat *last)
 {
-	struct stat *last = store->scrub.directories[worker];
-	bool has_data_changed = has_changed(store->dir.data, &last[0]);
+	bool has_data_changed = has_changed(shared->fixed->dir.data, &last[0]);
 
-	return (store->dir.log_fd != store->dir.data_fd && has_changed(store->dir.log, &last[1])) ||
+	return (shared->fixed->dir.log_fd != shared->fixed->dir.data_fd &&
+		has_changed(shared->fixed->dir.log, &last[1])) ||
 	       has_data_changed;
 }
 
 /* The mutex is held. A repair needs the workers, and so does the removal of an aborted one. */
-static bool must_wait(const struct store *store)
+static bool must_wait(const struct store_shared *shared)
 {
-	return store->scrub.report.lacks_files && !store->scrub.is_repairing &&
-	       !store_is_changing_generation(store) && !store->has_failed;
+	return shared->scrub.report.lacks_files && !shared->scrub.is_repairing &&
+	       !store_is_changing_generation(shared) && !shared->has_failed;
 }
 
 /* Return whether there was a wait. */
-static bool wait_for_files(struct store *store)
+static bool wait_for_files(struct store_shared *shared)
 {
 	const struct timespec pause = {.tv_nsec = WAIT_NS};
 	bool has_waited = false, gives_up;
 
-	store_lock(store);
-	while (must_wait(store) && !store->is_stopping) {
-		store_unlock(store);
+	store_lock(shared);
+	while (must_wait(shared) && !shared->is_stopping) {
+		store_unlock(shared);
 		(void)nanosleep(&pause, NULL); /* A signal only shortens the pause. */
 		has_waited = true;
-		store_lock(store);
+		store_lock(shared);
 	}
-	gives_up = must_wait(store);
-	store_unlock(store);
+	gives_up = must_wait(shared);
+	store_unlock(shared);
 	if (gives_up)
-		store_fail(store, &(struct error){.text = "files of the store are missing"});
+		store_fail(shared, &(struct error){.text = "files of the store are missing"});
 	return has_waited;
 }
 
 /* A new generation can't wait for missing files, and must not go on in the wrong place either. */
-static void look(struct store *store, enum store_worker worker)
+static void look(struct store_shared *shared, struct stat *last)
 {
-	bool can_wait = store_scrub_look_for_files(store);
+	bool can_wait = store_scrub_look(shared);
 	struct error why;
 
 	if (!can_wait) /* The next task repeats the look. */
-		store->scrub.directories[worker][0] = (struct stat){0};
-	store_lock(store);
-	can_wait &= !store->scrub.is_repairing;
-	store_unlock(store);
-	if (!can_wait && store_dir_check_place(&store->dir, &why) < 0)
-		store_fail(store, &why);
+		last[0] = (struct stat){0};
+	store_lock(shared);
+	can_wait &= !shared->scrub.is_repairing;
+	store_unlock(shared);
+	if (!can_wait && store_dir_check_place(&shared->fixed->dir, &why) < 0)
+		store_fail(shared, &why);
 }
 
-bool store_scrub_guard(struct store *store, enum store_worker worker)
+bool store_scrub_guard(struct store_shared *shared, struct stat *last)
 {
 	bool has_failed;
 
-	if (!store->scrub.has_started)
+	if (!shared->scrub.has_started)
 		return true;
 	do {
-		if (may_have_lost_files(store, worker))
-			look(store, worker);
-	} while (wait_for_files(store));
-	store_lock(store);
-	has_failed = store->has_failed;
-	store_unlock(store);
+		if (may_have_lost_files(shared, last))
+			look(shared, last);
+	} while (wait_for_files(shared));
+	store_lock(shared);
+	has_failed = shared->has_failed;
+	store_unlock(shared);
 	return !has_failed;
 }

@@ -29,7 +29,7 @@ typedef int step_fn(struct target *target, struct error *ret_error);
 
 /* A target is one database. */
 struct target {
-	struct store *store;
+	struct store_shared *shared;
 	char *path;
 	step_fn *check_rows;
 	zxid_t first_zxid; /* It names a segment, and is 0 for other databases. */
@@ -43,13 +43,13 @@ struct target {
 /* Return whether the target is a segment that the store no longer needs. */
 static bool is_retired(const struct target *target)
 {
-	struct store *store = target->store;
+	struct store_shared *shared = target->shared;
 	bool is_so;
 
-	store_lock(store);
+	store_lock(shared);
 	is_so = target->first_zxid != 0 &&
-		(store->segment_count == 0 || store->segments[0].first_zxid > target->first_zxid);
-	store_unlock(store);
+		(shared->segment_count == 0 || shared->segments[0].first_zxid > target->first_zxid);
+	store_unlock(shared);
 	return is_so;
 }
 
@@ -57,9 +57,9 @@ static bool is_current(const struct target *target)
 {
 	bool is_wanted;
 
-	store_lock(target->store);
-	is_wanted = store_scrub_is_wanted(target->store);
-	store_unlock(target->store);
+	store_lock(target->shared);
+	is_wanted = store_scrub_is_wanted(target->shared);
+	store_unlock(target->shared);
 	return is_wanted && !is_retired(target);
 }
 
@@ -127,7 +127,7 @@ static bool rest(void *data)
 {
 	const struct target *target = data;
 
-	store_scrub_rest(target->store);
+	store_scrub_rest(target->shared);
 	return is_current(target);
 }
 
@@ -197,16 +197,16 @@ static int check_presence(const char *path, struct error *ret_error)
 /* Opening a file that has replaced a worker's would make SQLite reset the worker's wal-index. */
 static int open_target(struct target *target, struct error *ret_error)
 {
-	struct store *store = target->store;
+	struct store_shared *shared = target->shared;
 	int error;
 
-	ASSERT(pthread_mutex_lock(&store->scrub.opening) == 0);
-	error = is_current(target) ? store_scrub_check_names(store, ret_error) : -ECANCELED;
+	ASSERT(pthread_mutex_lock(&shared->scrub.opening) == 0);
+	error = is_current(target) ? store_scrub_check_names(shared, ret_error) : -ECANCELED;
 	if (!error)
 		error = check_presence(target->path, ret_error);
 	if (!error)
 		error = store_db_open_in_passing(&target->file.db, target->path, ret_error);
-	ASSERT(pthread_mutex_unlock(&store->scrub.opening) == 0);
+	ASSERT(pthread_mutex_unlock(&shared->scrub.opening) == 0);
 	/* This process has written or loaded the file, so it can't have a newer format. */
 	if (error == -ENOTSUP)
 		return error_set(ret_error, -EBADMSG, "%s is damaged: its header is wrong",
@@ -226,7 +226,7 @@ static int run_steps(struct target *target, struct error *ret_error)
 		error = steps[i](target, ret_error);
 		store_db_close(&target->file.db);
 		if (!error)
-			store_scrub_rest(target->store);
+			store_scrub_rest(target->shared);
 	}
 	/* A database that the store has given up or changed says nothing about the disk. */
 	if (is_current(target))
@@ -242,7 +242,7 @@ static int check_target(struct target *target, struct error *ret_error)
 	target->wal = mem_printf("%s-wal", target->path);
 	error = run_steps(target, ret_error);
 	if (error == -EBADMSG) {
-		store_scrub_pause(target->store);
+		store_scrub_pause(target->shared);
 		error = run_steps(target, ret_error);
 	}
 	free(target->wal);
@@ -252,73 +252,74 @@ static int check_target(struct target *target, struct error *ret_error)
 
 /* ---- the databases ---- */
 
-static int check_state(struct store *store, struct error *ret_error)
+static int check_state(struct store_shared *shared, struct error *ret_error)
 {
-	struct target target = {.store = store,
-				.path = store_dir_state(&store->dir),
+	struct target target = {.shared = shared,
+				.path = store_dir_state(&shared->fixed->dir),
 				.check_rows = check_state_row};
 
 	return check_target(&target, ret_error);
 }
 
-static int check_tree(struct store *store, struct error *ret_error)
+static int check_tree(struct store_shared *shared, struct error *ret_error)
 {
-	struct target target = {.store = store, .check_rows = check_tree_rows};
+	struct target target = {.shared = shared, .check_rows = check_tree_rows};
 
-	store_lock(store);
-	target.path = store_dir_tree(&store->dir, store->generation);
-	target.end_zxid = store->tree_zxid;
-	store_unlock(store);
+	store_lock(shared);
+	target.path = store_dir_tree(&shared->fixed->dir, shared->generation);
+	target.end_zxid = shared->tree_zxid;
+	store_unlock(shared);
 	return check_target(&target, ret_error);
 }
 
 /* Make the target the segment that follows it. Return false if none begins up to last_zxid. */
 static bool find_next_segment(struct target *target, zxid_t last_zxid)
 {
-	struct store *store = target->store;
+	struct store_shared *shared = target->shared;
 	size_t at = 0;
 	bool is_found;
 
-	store_lock(store);
-	while (at < store->segment_count && store->segments[at].first_zxid <= target->first_zxid)
+	store_lock(shared);
+	while (at < shared->segment_count && shared->segments[at].first_zxid <= target->first_zxid)
 		at++;
-	is_found = at < store->segment_count && store->segments[at].first_zxid <= last_zxid;
+	is_found = at < shared->segment_count && shared->segments[at].first_zxid <= last_zxid;
 	if (is_found) {
-		target->first_zxid = store->segments[at].first_zxid;
-		target->path = store_dir_log(&store->dir, store->generation, target->first_zxid);
-		target->end_zxid = at + 1 < store->segment_count
-					   ? store->segments[at + 1].previous_zxid
-					   : store->durable_zxid;
+		target->first_zxid = shared->segments[at].first_zxid;
+		target->path =
+			store_dir_log(&shared->fixed->dir, shared->generation, target->first_zxid);
+		target->end_zxid = at + 1 < shared->segment_count
+					   ? shared->segments[at + 1].previous_zxid
+					   : shared->durable_zxid;
 	}
-	store_unlock(store);
+	store_unlock(shared);
 	return is_found;
 }
 
 /* Segments that begin later are left to the next pass, or a busy log would never let this end. */
-static int check_log(struct store *store, struct error *ret_error)
+static int check_log(struct store_shared *shared, struct error *ret_error)
 {
-	struct target target = {.store = store, .check_rows = check_log_rows};
+	struct target target = {.shared = shared, .check_rows = check_log_rows};
 	zxid_t last_zxid;
 	int error = 0;
 
-	store_lock(store);
-	last_zxid = store->durable_zxid;
-	store_unlock(store);
+	store_lock(shared);
+	last_zxid = shared->durable_zxid;
+	store_unlock(shared);
 	while (!error && find_next_segment(&target, last_zxid))
 		error = check_target(&target, ret_error);
 	return error;
 }
 
-int store_scrub_pass(struct store *store, struct error *ret_error)
+int store_scrub_pass(struct store_shared *shared, struct error *ret_error)
 {
-	const struct target whole = {.store = store};
-	int error = check_state(store, ret_error);
+	const struct target whole = {.shared = shared};
+	int error = check_state(shared, ret_error);
 
 	if (!error)
-		error = check_tree(store, ret_error);
+		error = check_tree(shared, ret_error);
 	if (!error)
-		error = check_log(store, ret_error);
+		error = check_log(shared, ret_error);
 	if (!error)
-		error = store_scrub_check_names(store, ret_error);
+		error = store_scrub_check_names(shared, ret_error);
 	return is_current(&whole) ? error : -ECANCELED;
 }

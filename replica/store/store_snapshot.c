@@ -101,7 +101,7 @@ static int put_piece(struct store_snapshot *snapshot)
 	unlock(snapshot);
 	buf_reset(&snapshot->filling);
 	if (!error)
-		snapshot->store->events.notify(snapshot->store->data);
+		snapshot->store->fixed.events.notify(snapshot->store->fixed.data);
 	return error;
 }
 
@@ -271,8 +271,8 @@ static int look_for_cancel(void *data)
 static int open_tree(struct store_snapshot *snapshot, struct error *ret_error)
 {
 	struct store *store = snapshot->store;
-	int error = store_tree_open_to_read(&snapshot->tree, &store->dir, snapshot->generation,
-					    ret_error);
+	int error = store_tree_open_to_read(&snapshot->tree, &store->fixed.dir,
+					    snapshot->generation, ret_error);
 
 	if (error)
 		return error;
@@ -282,7 +282,7 @@ static int open_tree(struct store_snapshot *snapshot, struct error *ret_error)
 	snapshot->is_open = true;
 	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
 	unlock(snapshot);
-	store->events.notify(store->data);
+	store->fixed.events.notify(store->fixed.data);
 	return 0;
 }
 
@@ -304,7 +304,7 @@ static void *run(void *data)
 	snapshot->why = why;
 	ASSERT(pthread_cond_signal(&snapshot->news) == 0);
 	unlock(snapshot);
-	snapshot->store->events.notify(snapshot->store->data);
+	snapshot->store->fixed.events.notify(snapshot->store->fixed.data);
 	return NULL;
 }
 

@@ -38,11 +38,11 @@ struct store_tail {
 
 void store_keep_log(struct store *store, zxid_t zxid)
 {
-	store_lock(store);
-	store->keeps_log = zxid != STORE_KEEP_NOTHING;
-	store->kept_zxid = zxid;
-	store_wake(store, STORE_TREE_WORKER);
-	store_unlock(store);
+	store_lock(&store->shared);
+	store->shared.keeps_log = zxid != STORE_KEEP_NOTHING;
+	store->shared.kept_zxid = zxid;
+	store_wake(&store->shared, STORE_TREE_WORKER);
+	store_unlock(&store->shared);
 }
 
 /* ---- the thread ---- */
@@ -50,7 +50,7 @@ void store_keep_log(struct store *store, zxid_t zxid)
 static int lacks(const struct store_tail *tail, struct error *ret_error)
 {
 	return error_set(ret_error, -EBADMSG, "%s: the log lacks the transaction after 0x%" PRIx64,
-			 tail->store->dir.log, (uint64_t)history_last(&tail->txns));
+			 tail->store->fixed.dir.log, (uint64_t)history_last(&tail->txns));
 }
 
 static int take_row(const struct store_log_row *row, void *data, struct error *ret_error)
@@ -97,7 +97,7 @@ static void finish(struct store_tail *tail, int error)
 {
 	tail->error = error;
 	atomic_store(&tail->is_done, true);
-	tail->store->events.notify(tail->store->data);
+	tail->store->fixed.events.notify(tail->store->fixed.data);
 }
 
 static void *run(void *data)
@@ -163,12 +163,13 @@ static bool find_segment(struct store *store, zxid_t zxid, struct store_segment_
 {
 	size_t count = 0;
 
-	store_lock(store);
-	while (count < store->segment_count && store->segments[count].previous_zxid <= zxid)
+	store_lock(&store->shared);
+	while (count < store->shared.segment_count &&
+	       store->shared.segments[count].previous_zxid <= zxid)
 		count++;
 	if (count > 0)
-		*ret_segment = store->segments[count - 1];
-	store_unlock(store);
+		*ret_segment = store->shared.segments[count - 1];
+	store_unlock(&store->shared);
 	return count > 0;
 }
 
@@ -191,7 +192,7 @@ void store_tail_ask(struct store_tail *tail, zxid_t zxid, size_t size)
 		tail->needed_zxid = segment.previous_zxid;
 	tail->segment = segment;
 	free(tail->path);
-	tail->path = store_dir_log(&store->dir, store->state.generation, segment.first_zxid);
+	tail->path = store_dir_log(&store->fixed.dir, store->state.generation, segment.first_zxid);
 	error = thread_start(&tail->thread, run, tail);
 	tail->has_thread = !error;
 	if (error)

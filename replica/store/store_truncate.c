@@ -88,45 +88,47 @@ int store_truncate_finish(const struct store_dir *dir, struct store_state_db *st
  * Forget the segments above zxid. The newest that is left, by its first zxid; 0
  * if all are gone, which can only be when the tree has passed all below zxid.
  */
-static zxid_t forget_segments(struct store *store, zxid_t zxid)
+static zxid_t forget_segments(struct store_log_worker *worker, zxid_t zxid)
 {
+	struct store_shared *shared = worker->shared;
 	zxid_t newest = 0;
 
-	store_lock(store);
-	while (store->segment_count > 0 &&
-	       store->segments[store->segment_count - 1].first_zxid > zxid)
-		store->segment_count--;
-	if (store->segment_count > 0)
-		newest = store->segments[store->segment_count - 1].first_zxid;
-	ASSERT(newest != 0 || zxid == store->tree_zxid || zxid == store->state_db.row.base_zxid);
-	store_unlock(store);
+	store_lock(shared);
+	while (shared->segment_count > 0 &&
+	       shared->segments[shared->segment_count - 1].first_zxid > zxid)
+		shared->segment_count--;
+	if (shared->segment_count > 0)
+		newest = shared->segments[shared->segment_count - 1].first_zxid;
+	ASSERT(newest != 0 || zxid == shared->tree_zxid || zxid == worker->state_db.row.base_zxid);
+	store_unlock(shared);
 	return newest;
 }
 
 /* The segment that was written is closed: the next batch begins another. */
-int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error)
+int store_truncate_log(struct store_log_worker *worker, zxid_t zxid, struct error *ret_error)
 {
-	struct store_state_row row = store->state_db.row;
+	struct store_shared *shared = worker->shared;
+	struct store_state_row row = worker->state_db.row;
 	int error;
 
-	ASSERT(zxid >= row.base_zxid && zxid <= store->durable_zxid);
-	if (zxid == store->durable_zxid)
+	ASSERT(zxid >= row.base_zxid && zxid <= shared->durable_zxid);
+	if (zxid == shared->durable_zxid)
 		return 0;
-	store_scrub_begin_change(store);
-	store_end_segment(store);
+	store_scrub_begin_change(shared);
+	store_end_segment(worker);
 	row.truncate_zxid = zxid;
-	row.segment_zxid = forget_segments(store, zxid);
+	row.segment_zxid = forget_segments(worker, zxid);
 	row.logged_zxid = zxid;
 	if (row.segment_zxid == 0)
 		row.base_zxid = zxid;
-	error = store_state_write(&store->state_db, &row, ret_error);
+	error = store_state_write(&worker->state_db, &row, ret_error);
 	if (!error)
-		error = store_truncate_finish(&store->dir, &store->state_db, ret_error);
+		error = store_truncate_finish(&worker->fixed->dir, &worker->state_db, ret_error);
 	if (error)
 		return error;
-	store_lock(store);
-	store->durable_zxid = zxid;
-	store_unlock(store);
-	store_scrub_end_change(store);
+	store_lock(shared);
+	shared->durable_zxid = zxid;
+	store_unlock(shared);
+	store_scrub_end_change(shared);
 	return 0;
 }

@@ -23,6 +23,6 @@ int store_truncate_finish(const struct store_dir *dir, struct store_state_db *st
 			  struct error *ret_error);
 
 /* The log worker's: all of it. zxid must be the log's, or where it begins. */
-int store_truncate_log(struct store *store, zxid_t zxid, struct error *ret_error);
+int store_truncate_log(struct store_log_worker *worker, zxid_t zxid, struct error *ret_error);
 
 #endif

@@ -23,9 +23,9 @@
 #include "src/base/list.h"
 
 /*
- * The inside of a store, and what its workers do. Each field belongs to one of
- * four: nobody changes it after the load, the loop thread, one worker, or
- * whoever holds the mutex. The mutex is never held while something is written.
+ * The inside of a store, and what its workers do. Each struct has one owner. A worker's functions
+ * get its own struct, which leads only to the fixed and the shared one. The mutex is never held
+ * while something is written.
  */
 
 /* What the log worker does in order. */
@@ -109,14 +109,12 @@ struct store_repair {
  * call: each is felt at one transaction a commit.
  */
 struct store_thread {
-	pthread_t thread;
-	bool is_running;
 	bool is_waiting; /* under the mutex: for the semaphore, which is posted once for it */
 	sem_t wake;
 };
 
-struct store {
-	/* fixed */
+/* Nobody changes it after the load. */
+struct store_fixed {
 	struct store_dir dir;
 	char *vfs;
 	struct store_append_vfs append_vfs;
@@ -126,51 +124,11 @@ struct store {
 	bool is_standalone;
 	struct store_events events;
 	void *data;
+};
 
-	/* the loop thread's */
-	struct store_state state;
-	struct store_lag_meter lag;
-	zxid_t appended_zxid;
-	bool is_loaded;
-	bool is_corked;
-	struct gather gather;
-	int64_t gather_due_us; /* when what waits for company is committed; INT64_MAX: none does */
-	int64_t slowest_us;    /* of the commits that were told since it was asked for */
-	size_t writeout_count; /* handed over, and not yet told to be durable */
-	size_t writeouts_size; /* They take this much memory. */
-	struct list early_writeouts; /* These wait for the log, oldest first. */
-	zxid_t handed_zxid;          /* the last one's, or the tree's */
-	bool has_told_failure;
-	struct list chores;       /* struct store_chore, until they are done; oldest first */
-	int64_t chore_wait_ms;    /* The loop has waited so long since that list was empty. */
-	uint32_t last_generation; /* whose number was ever taken */
-	unsigned snapshot_count;  /* being read */
-	/* of the staged generation; 0: there is none */
-	uint32_t staged_generation;
-	bool is_installing;
-	zxid_t staged_base_zxid;
-	zxid_t staged_logged_zxid;
-	uint64_t staged_digest;
-	zxid_t valid_appended_zxid; /* of the valid generation meanwhile */
-	struct store_lag_meter staged_lag;
-	struct store_stage_batch *filling; /* NULL: none */
-	struct store_repair repair;
-
-	/* the log worker's; the loop thread's before the start and after the end */
-	struct store_state_db state_db;
-	struct store_segment segment;
-	struct store_position position;
-	bool is_makeshift;                   /* the segment was made in a hurry, without a WAL */
-	bool has_asked;                      /* for the next */
-	struct store_state_row staged_state; /* what state.db will say of the staged generation */
-
-	/* the tree worker's, likewise */
-	struct store_tree_db tree;
-	struct store_spare spare;
-	struct store_tree_db staged_tree;
-	uint32_t staged_tree_generation; /* 0: it is not open */
-
-	/* everybody's */
+/* All threads use it, the scrub's too. */
+struct store_shared {
+	const struct store_fixed *fixed;
 	atomic_bool is_hurried; /* it is being closed: nobody waits long for other programs */
 
 	pthread_mutex_t mutex;
@@ -179,7 +137,7 @@ struct store {
 	size_t jobs_in_hand;
 	size_t chores_to_run;
 	size_t queue_size;
-	size_t wanted; /* a batch of fewer, with nothing behind it, is left where it is */
+	size_t wanted_count;       /* The last batch waits until it has so many transactions. */
 	struct list stage_batches; /* struct store_stage_batch */
 	size_t stage_size;
 	struct list voids; /* struct store_void */
@@ -213,47 +171,108 @@ struct store {
 	struct store_scrub scrub;
 };
 
-static inline void store_lock(struct store *store)
+/* The loop thread uses a worker's struct only before the start and after the end. */
+struct store_log_worker {
+	const struct store_fixed *fixed;
+	struct store_shared *shared;
+	struct store_state_db state_db;
+	struct store_segment segment;
+	struct store_position position;
+	bool is_makeshift;                   /* the segment was made in a hurry, without a WAL */
+	bool has_asked_for_next;             /* The tree worker was asked for the next segment. */
+	struct store_state_row staged_state; /* what state.db will say of the staged generation */
+	struct stat directories[2];          /* for store_scrub_guard */
+};
+
+struct store_tree_worker {
+	const struct store_fixed *fixed;
+	struct store_shared *shared;
+	struct store_tree_db tree;
+	struct store_spare spare;
+	struct store_tree_db staged_tree;
+	uint32_t staged_tree_generation; /* 0: it is not open */
+	struct stat directories[2];      /* for store_scrub_guard */
+};
+
+/* The other fields are the loop thread's. */
+struct store {
+	struct store_fixed fixed;
+	struct store_shared shared;
+	struct store_log_worker log_worker;
+	struct store_tree_worker tree_worker;
+
+	pthread_t threads[2];
+	bool has_threads;
+	struct store_state state;
+	struct store_lag_meter lag;
+	zxid_t appended_zxid;
+	bool is_loaded;
+	bool is_corked;
+	struct gather gather;
+	int64_t gather_due_us; /* when what waits for company is committed; INT64_MAX: none does */
+	int64_t slowest_us;    /* of the commits that were told since it was asked for */
+	size_t writeout_count; /* handed over, and not yet told to be durable */
+	size_t writeouts_size; /* They take this much memory. */
+	struct list early_writeouts; /* These wait for the log, oldest first. */
+	zxid_t handed_zxid;          /* the last one's, or the tree's */
+	bool has_told_failure;
+	struct list chores;       /* struct store_chore, until they are done; oldest first */
+	int64_t chore_wait_ms;    /* The loop has waited so long since that list was empty. */
+	uint32_t last_generation; /* whose number was ever taken */
+	unsigned snapshot_count;  /* being read */
+	/* of the staged generation; 0: there is none */
+	uint32_t staged_generation;
+	bool is_installing;
+	zxid_t staged_base_zxid;
+	zxid_t staged_logged_zxid;
+	uint64_t staged_digest;
+	zxid_t valid_appended_zxid; /* of the valid generation meanwhile */
+	struct store_lag_meter staged_lag;
+	struct store_stage_batch *filling; /* NULL: none */
+	struct store_repair repair;
+};
+
+static inline void store_lock(struct store_shared *shared)
 {
-	ASSERT(pthread_mutex_lock(&store->mutex) == 0);
+	ASSERT(pthread_mutex_lock(&shared->mutex) == 0);
 }
 
-static inline void store_unlock(struct store *store)
+static inline void store_unlock(struct store_shared *shared)
 {
-	ASSERT(pthread_mutex_unlock(&store->mutex) == 0);
+	ASSERT(pthread_mutex_unlock(&shared->mutex) == 0);
 }
 
 /* The job that new transactions go with, or NULL; with the mutex held. */
-static inline struct store_job *store_open_job(const struct store *store)
+static inline struct store_job *store_open_job(const struct store_shared *shared)
 {
 	struct store_job *last;
 
-	if (list_is_empty(&store->jobs))
+	if (list_is_empty(&shared->jobs))
 		return NULL;
-	last = list_item(store->jobs.prev, struct store_job, link);
+	last = list_item(shared->jobs.prev, struct store_job, link);
 	return last->type == STORE_JOB_BATCH ? last : NULL;
 }
 
 /* Return whether the workers have two generations in hand. The mutex is held. */
-static inline bool store_is_changing_generation(const struct store *store)
+static inline bool store_is_changing_generation(const struct store_shared *shared)
 {
-	return store->parked.generation != 0 || !list_is_empty(&store->voids);
+	return shared->parked.generation != 0 || !list_is_empty(&shared->voids);
 }
 
 /* The log worker is to take what there is; with the mutex held. */
 void store_wake_to_commit(struct store *store);
 
 /* Whether there is a job that the log worker may take; with the mutex held. */
-bool store_has_job(const struct store *store);
+bool store_has_job(const struct store_shared *shared);
 
 /* The first failure is the one that counts; nothing is done after it. */
-void store_fail(struct store *store, const struct error *why);
+void store_fail(struct store_shared *shared, const struct error *why);
 
 /* On the loop thread: the oldest chore is done. */
 void store_tell_chore(struct store *store);
 
 /* The log worker closes the segment that it was writing, if there is one. */
-void store_end_segment(struct store *store);
+void store_end_segment(struct store_log_worker *worker);
 
 /* Do one thing for that worker; false if there is nothing to do, or after a failure. */
 bool store_work(struct store *store, enum store_worker worker);
@@ -263,14 +282,14 @@ void store_start_threads(struct store *store);
 void store_stop_threads(struct store *store);
 
 /* With the mutex held: there is something new for that worker. */
-void store_wake(struct store *store, enum store_worker worker);
+void store_wake(struct store_shared *shared, enum store_worker worker);
 /* store_wake in two steps, so that the worker doesn't wake up to wait for the mutex. */
-bool store_stops_waiting(struct store *store, enum store_worker worker); /* with it held */
-void store_post(struct store *store, enum store_worker worker);          /* then, without */
+bool store_stops_waiting(struct store_shared *shared, enum store_worker worker); /* with it held */
+void store_post(struct store_shared *shared, enum store_worker worker);          /* then, without */
 
 /* With the mutex held: files were removed, so a segment that could not be made ahead may be tried
  * again. */
-void store_want_lacking(struct store *store);
+void store_want_lacking(struct store_shared *shared);
 
 /* With the mutex held: memory for a job, behind the others; wake the worker when it is filled. */
 struct store_job *store_new_job(struct store *store, enum store_job_type type);
@@ -285,17 +304,21 @@ void store_job_free(struct store_job *job);
 /* ---- generations: the workers' side (store_stage.c) ---- */
 
 /* With the mutex held: have that generation removed. */
-void store_add_void(struct store *store, uint32_t generation, uint32_t successor);
+void store_add_void(struct store_shared *shared, uint32_t generation, uint32_t successor);
 
 /* The log worker's. */
-void store_stage_begin(struct store *store, const struct store_job *job);
-int store_stage_install(struct store *store, const struct store_job *job, struct error *ret_error);
-int store_stage_renew(struct store *store, struct store_job *job, struct error *ret_error);
-void store_stage_abort(struct store *store);
+void store_stage_begin(struct store_log_worker *worker, const struct store_job *job);
+int store_stage_install(struct store_log_worker *worker, const struct store_job *job,
+			struct error *ret_error);
+int store_stage_renew(struct store_log_worker *worker, struct store_job *job,
+		      struct error *ret_error);
+void store_stage_abort(struct store_log_worker *worker);
 
 /* The tree worker's: true if there was something to do. */
-bool store_stage_work_on_void(struct store *store, int *ret_code, struct error *ret_error);
-bool store_stage_work_on_batch(struct store *store, int *ret_code, struct error *ret_error);
+bool store_stage_work_on_void(struct store_tree_worker *worker, int *ret_code,
+			      struct error *ret_error);
+bool store_stage_work_on_batch(struct store_tree_worker *worker, int *ret_code,
+			       struct error *ret_error);
 
 /* Takes NULL. */
 void store_stage_batch_free(struct store_stage_batch *batch);

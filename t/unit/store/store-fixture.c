@@ -146,12 +146,12 @@ void store_make_some(struct rig *rig)
 void store_make_three_segments(struct rig *rig, unsigned tree)
 {
 	store_must_open(rig);
-	rig->store->keeps_log = true;
+	rig->store->shared.keeps_log = true;
 	rig_set_epochs(rig);
 	rig_set_epochs(rig);
 	for (unsigned n = 1; n <= 30; n++) {
 		if (n % 10 == 1)
-			store_end_segment(rig->store);
+			store_end_segment(&rig->store->log_worker);
 		rig_append(rig, 1);
 		while (store_step(rig->store, STORE_LOG_WORKER))
 			continue;

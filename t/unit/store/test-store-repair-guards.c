@@ -28,15 +28,15 @@ static void test_a_log_directory_on_another_volume_is_not_repaired(void **state)
 	int log_fd;
 
 	store_must_open(rig);
-	on_other_device = rig->store->dir.log;
+	on_other_device = rig->store->fixed.dir.log;
 	assert_int_equal(store_repair_begin(rig->store, &rig->why), -EBADMSG);
-	on_other_device = rig->store->dir.data;
+	on_other_device = rig->store->fixed.dir.data;
 	assert_int_equal(store_repair_directories(rig->store, &rig->why), -ESTALE);
 	on_other_device = NULL;
-	log_fd = rig->store->dir.log_fd;
-	rig->store->dir.log_fd = -1;
+	log_fd = rig->store->fixed.dir.log_fd;
+	rig->store->fixed.dir.log_fd = -1;
 	assert_int_equal(store_repair_directories(rig->store, &rig->why), -EBADF);
-	rig->store->dir.log_fd = log_fd;
+	rig->store->fixed.dir.log_fd = log_fd;
 }
 
 static void test_a_repair_waits_until_another_generation_is_gone(void **state)

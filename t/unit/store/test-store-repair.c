@@ -38,7 +38,7 @@ static void work(struct world *world)
 			continue;
 		store_poll(world->store);
 	}
-	assert_false(world->store->has_failed);
+	assert_false(world->store->shared.has_failed);
 }
 
 static int load_row(const struct tree_row *row, void *tree)
@@ -121,7 +121,7 @@ static void fill(struct world *world)
 {
 	change(world, 2000);
 	write_out(world, tree_digest(world->tree));
-	assert_int_equal(store_tree_checkpoint(&world->store->tree, &world->why), 0);
+	assert_int_equal(store_tree_checkpoint(&world->store->tree_worker.tree, &world->why), 0);
 	write_out(world, 0);
 	write_out(world, tree_digest(world->tree));
 	store_set_epochs(world->store,
@@ -156,9 +156,9 @@ static int teardown(void **state)
 
 static int scrub(struct world *world)
 {
-	world->store->scrub.skips_rests = true;
-	world->store->scrub.pass_revision = world->store->scrub.revision;
-	return store_scrub_pass(world->store, &world->why);
+	world->store->shared.scrub.skips_rests = true;
+	world->store->shared.scrub.pass_revision = world->store->shared.scrub.revision;
+	return store_scrub_pass(&world->store->shared, &world->why);
 }
 
 static void repair(struct world *world, uint64_t changes_per_step)
@@ -298,7 +298,7 @@ static void test_each_kind_of_damage_is_found_and_repaired(void **state)
 
 		/* The WAL of state.db has frames only until its next checkpoint. */
 		if (strcmp(cases[i].pattern, "state.db-wal") == 0)
-			assert_int_equal(store_db_run(&world->store->state_db.db,
+			assert_int_equal(store_db_run(&world->store->log_worker.state_db.db,
 						      "pragma user_version = 1", &world->why),
 					 0);
 		assert_int_equal(scrub(world), 0);
@@ -318,9 +318,10 @@ static void test_a_closed_segment_that_lost_its_end_is_found(void **state)
 {
 	struct world *world = *state;
 	char *wal = find(world, "log.*.0*.db-wal");
-	off_t size = 32 + (off_t)(world->store->segment.wal_frame_count - 1) * (24 + 4096);
+	off_t size =
+		32 + (off_t)(world->store->log_worker.segment.wal_frame_count - 1) * (24 + 4096);
 
-	store_end_segment(world->store);
+	store_end_segment(&world->store->log_worker);
 	change(world, 1);
 	assert_int_equal(scrub(world), 0);
 	assert_int_equal(truncate(wal, size), 0);
@@ -361,7 +362,7 @@ static void test_a_locked_segment_is_not_damaged(void **state)
 	char *path = find(world, "log.*.0*.db");
 	struct store_db other;
 
-	store_end_segment(world->store);
+	store_end_segment(&world->store->log_worker);
 	assert_int_equal(store_db_open(&other, NULL, path, &world->why), 0);
 	assert_int_equal(store_db_run(&other, "pragma locking_mode = exclusive; begin exclusive",
 				      &world->why),
@@ -379,7 +380,7 @@ static void test_a_truncation_cancels_a_pass(void **state)
 	assert_int_equal(scrub(world), 0);
 	store_truncate(world->store, tree_zxid(world->tree) - 1);
 	work(world);
-	assert_int_equal(store_scrub_pass(world->store, &world->why), -ECANCELED);
+	assert_int_equal(store_scrub_pass(&world->store->shared, &world->why), -ECANCELED);
 	assert_int_equal(scrub(world), 0);
 }
 
@@ -394,7 +395,9 @@ static void test_a_guard_stops_the_integrity_check(void **state)
 	struct store_live_guard guard;
 	struct store_db db;
 
-	assert_int_equal(store_db_open_in_passing(&db, world->store->tree.db.path, &world->why), 0);
+	assert_int_equal(
+		store_db_open_in_passing(&db, world->store->tree_worker.tree.db.path, &world->why),
+		0);
 	store_live_begin_guard(&guard, &db, refuse, NULL);
 	assert_int_not_equal(store_db_check(&db, &world->why), 0);
 	assert_false(store_live_end_guard(&guard));
@@ -456,14 +459,14 @@ static void test_damaged_memory_is_not_copied(void **state)
 	work(world);
 	store_repair_abort(world->store);
 	write_out(world, tree_digest(world->tree));
-	assert_false(disk_exists_in(world->store->dir.data, "tree.2.db"));
+	assert_false(disk_exists_in(world->store->fixed.dir.data, "tree.2.db"));
 	must_come_back(world);
 }
 
 static void test_a_lost_directory_is_not_repaired(void **state)
 {
 	struct world *world = *state;
-	const char *path = world->store->dir.data;
+	const char *path = world->store->fixed.dir.data;
 	char *aside = mem_printf("%s/aside", world->rig->data_dir);
 
 	assert_int_equal(rename(path, aside), 0);

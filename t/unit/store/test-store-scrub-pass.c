@@ -106,12 +106,12 @@ void __wrap_store_live_begin_guard(struct store_live_guard *guard, struct store_
 	world.counts[GUARD] -= guard->has_stopped;
 }
 
-void __wrap_store_scrub_rest(struct store *store)
+void __wrap_store_scrub_rest(struct store_shared *shared)
 {
 	note(REST, "/");
 }
 
-void __wrap_store_scrub_pause(struct store *store)
+void __wrap_store_scrub_pause(struct store_shared *shared)
 {
 	world.before_pause = world.last_event;
 	note(PAUSE, "/");
@@ -136,15 +136,15 @@ static void plan(void (*action)(void), enum event event, unsigned number, const 
 	world.action_file = file;
 }
 
-static void must_end_with(int (*check)(struct store *store, struct error *ret_error), int error,
-			  const char *about)
+static void must_end_with(int (*check)(struct store_shared *shared, struct error *ret_error),
+			  int error, const char *about)
 {
 	struct error why = {0};
 	int result;
 
 	memset(world.counts, 0, sizeof(world.counts));
-	world.store->scrub.pass_revision = world.store->scrub.revision;
-	result = check(world.store, &why);
+	world.store->shared.scrub.pass_revision = world.store->shared.scrub.revision;
+	result = check(&world.store->shared, &why);
 	if (result != error || !strstr(why.text, about))
 		fail_msg("result %d, not %d with '%s': %s", result, error, about, why.text);
 	assert_null(world.action);
@@ -206,18 +206,18 @@ static void test_a_wrong_checksum_is_reported_as_such(void **state)
 
 static void test_each_database_must_reach_what_was_written_to_it(void **state)
 {
-	world.store->durable_zxid++;
+	world.store->shared.durable_zxid++;
 	must_find("it ends at zxid 0x10000001e, but 0x10000001f was written");
-	world.store->durable_zxid--;
-	world.store->tree_zxid++;
+	world.store->shared.durable_zxid--;
+	world.store->shared.tree_zxid++;
 	must_find("it ends at zxid 0x100000005, but 0x100000006 was written");
 }
 
 static void test_the_head_and_the_view_of_the_tree_are_checked(void **state)
 {
-	run_sql(&world.store->tree.db, "delete from tree");
+	run_sql(&world.store->tree_worker.tree.db, "delete from tree");
 	must_find("the table tree is empty");
-	run_sql(&world.store->tree.db, "drop view znode");
+	run_sql(&world.store->tree_worker.tree.db, "drop view znode");
 	must_find("znode");
 }
 
@@ -260,7 +260,8 @@ static void test_a_file_that_was_gone_before_it_was_noted_is_found_by_the_pass(v
 {
 	store_remove_database(world.rig, "state.db");
 	must_end_with(store_scrub_check_names, -EBADMSG, "state.db was removed");
-	store_scrub_note_held(world.store, STORE_HELD_STATE, &world.store->state_db.db);
+	store_scrub_note_held(&world.store->shared, STORE_HELD_STATE,
+			      &world.store->log_worker.state_db.db);
 	must_end_with(store_scrub_check_names, 0, "");
 	must_find("state.db is missing");
 }
@@ -292,14 +293,14 @@ static void test_a_missing_permission_is_no_damage(void **state)
 
 static void begin_segment(void)
 {
-	store_end_segment(world.store);
+	store_end_segment(&world.store->log_worker);
 	rig_append(world.rig, 1);
 	rig_work(world.rig);
 }
 
 static void retire_segments(void)
 {
-	world.store->keeps_log = false;
+	world.store->shared.keeps_log = false;
 	rig_write_tree(world.rig, world.rig->now.durable);
 	rig_work(world.rig);
 	assert_int_equal(store_count_segments(world.rig), 1);
@@ -338,14 +339,14 @@ static void test_a_file_that_its_worker_closes_and_removes_is_not_missing(void *
 
 static void close_segment_again_and_again(void)
 {
-	store_scrub_note_held(world.store, STORE_HELD_SEGMENT, NULL);
+	store_scrub_note_held(&world.store->shared, STORE_HELD_SEGMENT, NULL);
 	world.action = close_segment_again_and_again;
 }
 
 static void test_a_busy_worker_does_not_keep_the_look_for_files_from_ending(void **state)
 {
 	plan(close_segment_again_and_again, STAT, 0, "state.db");
-	assert_int_equal(store_scrub_check_names(world.store, &world.rig->why), 0);
+	assert_int_equal(store_scrub_check_names(&world.store->shared, &world.rig->why), 0);
 	world.action = NULL;
 }
 
@@ -360,8 +361,8 @@ static void test_a_segment_that_begins_during_the_pass_is_left_to_the_next(void 
 
 static void change_files(void)
 {
-	store_scrub_end_change(world.store);
-	store_scrub_end_change(world.store);
+	store_scrub_end_change(&world.store->shared);
+	store_scrub_end_change(&world.store->shared);
 	memset(world.counts, 0, sizeof(world.counts));
 }
 

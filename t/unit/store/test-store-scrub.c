@@ -52,7 +52,7 @@ int __wrap_pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mu
 {
 	msec_t end_ms = end->tv_sec * 1000 + end->tv_nsec / 1000000;
 
-	ASSERT(!world.store->scrub.is_stopping);
+	ASSERT(!world.store->shared.scrub.is_stopping);
 	world.now_ms = number_max(world.now_ms, number_min(end_ms, world.horizon_ms));
 	if (end_ms <= world.now_ms)
 		return ETIMEDOUT;
@@ -98,7 +98,7 @@ typeof(store_scrub_check_names) __wrap_store_scrub_check_names;
 typeof(log_say) __wrap_log_say;
 /* NOLINTEND(bugprone-reserved-identifier) */
 
-int __wrap_store_scrub_pass(struct store *store, struct error *ret_error)
+int __wrap_store_scrub_pass(struct store_shared *shared, struct error *ret_error)
 {
 	ASSERT(++world.begun_count < 100);
 	if (world.during_pass)
@@ -108,7 +108,7 @@ int __wrap_store_scrub_pass(struct store *store, struct error *ret_error)
 	return world.pass_result;
 }
 
-int __wrap_store_scrub_check_names(struct store *store, struct error *ret_error)
+int __wrap_store_scrub_check_names(struct store_shared *shared, struct error *ret_error)
 {
 	world.names_count++;
 	(void)error_set(ret_error, -EIO, "a name");
@@ -167,8 +167,8 @@ static void must_end_pass_after(msec_t time_ms)
 
 static void change_files(void)
 {
-	store_scrub_begin_change(world.store);
-	store_scrub_end_change(world.store);
+	store_scrub_begin_change(&world.store->shared);
+	store_scrub_end_change(&world.store->shared);
 }
 
 /* ---- when a pass begins ---- */
@@ -227,15 +227,15 @@ static void test_failed_reads_cause_at_most_one_pass_in_ten_seconds(void **state
 static void test_an_urgent_pass_waits_until_the_files_are_settled(void **state)
 {
 	start(HOUR_MS);
-	store_scrub_begin_change(world.store);
+	store_scrub_begin_change(&world.store->shared);
 	hurry();
-	store_scrub_end_change(world.store);
-	world.store->parked.generation = 1;
+	store_scrub_end_change(&world.store->shared);
+	world.store->shared.parked.generation = 1;
 	elapse(SECOND_MS);
-	world.store->parked.generation = 0;
-	world.store->has_failed = true;
+	world.store->shared.parked.generation = 0;
+	world.store->shared.has_failed = true;
 	elapse(SECOND_MS);
-	world.store->has_failed = false;
+	world.store->shared.has_failed = false;
 	assert_int_equal(world.begun_count, 0);
 	elapse(0);
 	assert_int_equal(world.ended_count, 1);
@@ -271,7 +271,7 @@ static void test_the_generation_that_replaces_damage_is_checked_at_once(void **s
 	start(HOUR_MS);
 	hurry();
 	world.pass_result = 0;
-	store_scrub_note_installed(world.store);
+	store_scrub_note_installed(&world.store->shared);
 	assert_false(is_damaged());
 	elapse(0);
 	assert_int_equal(world.ended_count, 2);
@@ -297,9 +297,9 @@ static void test_the_names_are_checked_every_two_seconds_but_not_during_a_change
 	for (int i = 0; i < 10; i++)
 		elapse(SECOND_MS);
 	assert_int_equal(world.names_count, 6);
-	store_scrub_begin_change(world.store);
+	store_scrub_begin_change(&world.store->shared);
 	assert_false(store_scrub_look_for_files(world.store));
-	store_scrub_end_change(world.store);
+	store_scrub_end_change(&world.store->shared);
 	assert_int_equal(world.names_count, 6);
 }
 
@@ -316,7 +316,7 @@ static void test_a_removed_file_ends_the_interval(void **state)
 
 static void leave_finding(void)
 {
-	store_scrub_leave_finding(world.store, &(struct error){.text = "a page"});
+	store_scrub_leave_finding(&world.store->shared, &(struct error){.text = "a page"});
 }
 
 static void test_the_next_process_takes_over_a_finding(void **state)
@@ -339,7 +339,7 @@ static void test_a_finding_does_not_outlast_data_that_was_given_up(void **state)
 static void work_and_rest(void)
 {
 	world.now_ms += SECOND_MS;
-	store_scrub_rest(world.store);
+	store_scrub_rest(&world.store->shared);
 }
 
 static void begin_rest(void)
@@ -390,7 +390,7 @@ static void test_an_urgent_pass_does_not_rest(void **state)
 
 static void pause_and_work(void)
 {
-	store_scrub_pause(world.store);
+	store_scrub_pause(&world.store->shared);
 	work_and_rest();
 }
 

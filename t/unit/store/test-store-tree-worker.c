@@ -26,7 +26,7 @@ static void test_rows_are_not_staged_before_a_tree_that_waits(void **state)
 	rig_write_tree(rig, rig->now.durable);
 	rig_begin_generation(rig, 20);
 	rig_install_generation(rig);
-	assert_false(store_stage_work_on_batch(rig->store, &error, &why));
+	assert_false(store_stage_work_on_batch(&rig->store->tree_worker, &error, &why));
 	rig_work(rig);
 	assert_int_equal(rig->before.tree, rig->before.tree_written);
 	assert_int_equal(rig->installations, 1);

@@ -36,7 +36,7 @@ static void make_member(struct rig *rig, unsigned tree)
 {
 	rig->myid = 1;
 	store_make_three_segments(rig, tree);
-	newest_frame_count = rig->store->segment.wal_frame_count;
+	newest_frame_count = rig->store->log_worker.segment.wal_frame_count;
 	rig_close(rig);
 }
 
@@ -399,7 +399,7 @@ static void test_a_large_rest_is_written_in_rows_of_the_usual_size(void **state)
 	rig->myid = 1;
 	rig->segment_size = STORE_SEGMENT_SIZE;
 	store_make_three_segments(rig, 30);
-	rig->store->is_makeshift = false; /* Such a segment would end early. */
+	rig->store->log_worker.is_makeshift = false; /* Such a segment would end early. */
 	for (unsigned n = 31; n <= 33; n++)
 		assert_int_equal(
 			store_append(rig->store, rig_zxid(n), bytes_of(txn, sizeof(txn)), 0), 0);
