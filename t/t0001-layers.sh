@@ -70,6 +70,34 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 	slow_disk memory handover duplicate destination leader_broadcast leader_suspect leader_handshake
 	leader master learner_broadcast learner waiting health role status mutation zab'
 
+# The mount's modules from the bottom up, each folder before its modules.
+fs_parts='
+core/
+	stored_name name attrs value zkfs_dir announced journal reply znode_fresh znode node
+	listing root protect znode_acl znode_proof znode_era znode_limit znode_stale znode_ask
+	znode_shown ahead helper invalidator inval attr_store process birth call credentials
+	node_bare node_age place node_znode operands options predecessor retry signals trace
+	request pause znode_live
+events/
+	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
+	inject_move change_raise new_calls reach notifier prefetch turn inject change_one_shot
+	compare_names compare former moves change event_line inject_answer inject_follow readers
+file/
+	access commit_state draft content holder opener tether ttl view handle due commit fence
+	commit_send settle owner open create pages sync file
+lock/
+	contender contenders lease lock_lease lock_range lock lock_check lock_holders lock_query
+past/
+	ask old old_answer visit at at_lookup since past
+names/
+	gone attr audience dir edit_warn edit link link_guard link_copy namespace subtree
+	rename_tree rename rename_multi statfs virtual xattr
+./
+	check messages program child chroot configured describe mountpoint ending failover herd
+	home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale
+	mount main ops
+'
+
 # What is the same function of its arguments on every replica, and nothing else.
 pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
 pure_headers='errno.h inttypes.h limits.h stdarg.h stddef.h stdint.h stdio.h stdlib.h
@@ -82,7 +110,7 @@ impure_calls='time gettimeofday clock_gettime clock timespec_get nanosleep
 	socket connect accept poll select sleep usleep
 	log_say log_error log_warn log_info log_debug'
 
-export driver_parts server_parts zab_parts layers libraries pure pure_headers impure_calls
+export driver_parts server_parts layers libraries pure pure_headers impure_calls
 
 cat >rules.awk <<'EOF'
 function breach(sentence) {
@@ -288,12 +316,17 @@ test_expect_success 'a file in a folder that is no layer is a breach' '
 	test_grep "src/extra is no layer" breaches
 '
 
-# The modules of the core share one struct, and with it all headers, so its calls are checked.
+# The modules of the core share one struct, and with it all headers, so its calls are checked. So
+# are those of the mount.
 # Any mention of a function is a call: a callback hides nothing.
 cat >calls.awk <<'EOF'
 BEGIN {
-	for (i = split(ENVIRON["zab_parts"], parts); i > 0; i--)
-		place[parts[i] ".c"] = i
+	count = split(ENVIRON["parts"], parts)
+	for (i = 1; i <= count; i++)
+		if (parts[i] ~ /\/$/)
+			folder = parts[i] == "./" ? "" : parts[i]
+		else
+			place[folder parts[i] ".c"] = i
 }
 
 FNR == 1 && !(FILENAME in place) { print FILENAME " has no place among the modules" }
@@ -319,13 +352,13 @@ END {
 EOF
 calls=$PWD/calls.awk
 
-# check_calls DIR: prints each call of a higher module in that folder.
+# check_calls DIR PARTS: prints each call of a higher module in that folder and below it.
 check_calls () (
-	cd "$1" && awk -f "$calls" -- *.c
+	cd "$1" && parts=$2 find -- * -name '*.c' -exec awk -f "$calls" -- {} +
 )
 
 test_expect_success 'a module of the consensus core calls no higher one' '
-	check_calls "$srcdir/replica/zab" >breaches &&
+	check_calls "$srcdir/replica/zab" "$zab_parts" >breaches &&
 	test_cmp /dev/null breaches
 '
 
@@ -335,11 +368,163 @@ test_expect_success 'such a call is found, also as a callback, and so is a new m
 	printf '\tzab_settle(zab);\n' >>zab/leader.c &&
 	printf '\tcall_later(zab_tick, zab);\n' >>zab/action.c &&
 	printf '\tzab_log(zab);\n' | tee zab/new.c >>zab/role.c &&
-	check_calls zab >breaches &&
+	check_calls zab "$zab_parts" >breaches &&
 	test_grep "leader.c:.* zab_settle is in the higher module role.c" breaches &&
 	test_grep "action.c:.* zab_tick is in the higher module zab.c" breaches &&
 	test_grep "new.c has no place" breaches &&
 	! grep "^role.c" breaches
+EOT
+
+# ---- The mount has some ways upward. This list of them may only shrink. ----
+
+cat >tangles <<'EOF'
+core/listing.c calls znode_refresh
+core/node.c calls node_bare_is_looked_up
+core/node.c calls node_forget_bare
+core/node.c calls node_free_bare
+core/node.c calls node_restore
+core/node.c calls znode_is_empty_dir
+core/root.c calls znode_get
+core/znode.c calls listing_check
+core/znode.c calls listing_drop
+core/znode.c calls listing_expect
+core/znode.c calls znode_acl_check
+core/znode.c calls znode_acl_drop
+core/znode.c calls znode_catch_up
+core/znode_fresh.c calls root_is_link
+core/znode_fresh.c calls znode_is_current
+core/znode_fresh.c calls znode_proof_covers
+core/znode_proof.c calls znode_outdate
+events/change_raise.c calls former_tell
+events/change_raise.c calls inject_off_reason
+events/compare_path.c calls change_raise_found_attrs
+events/inject_move.c calls inject_pump
+events/inject_queue.c calls inject_pump
+file/commit.c calls commit_proceed
+file/open.c calls open_missing
+file/tether.c calls join_wait
+file/view.c calls handle_is_committing
+file/view.c calls handle_is_uncommitted
+lock/contender.c calls contender_retry_in
+mount_setup.c calls mount_attach
+mount_setup.c calls mount_fail
+names/rename.c calls rename_leave_to_copy
+names/rename.c calls rename_submit
+past/old.c calls past_start_ticking
+past/since.c calls past_start_ticking
+child.h stores on_exit
+child.h stores on_message
+child.h stores on_report
+core/fs.h stores is_behind
+core/fs.h stores on_detaching
+core/fs.h stores on_forgetting
+core/fs.h stores on_new_node
+core/fs.h stores on_retyped
+core/fs.h stores on_unlocked
+core/fs.h stores print_status
+core/node.h stores differs
+core/node.h stores gone
+core/node.h stores is_unborn
+core/node.h stores replaced
+core/node.h stores stat
+core/request.h stores on_withdraw
+core/znode.h stores on_answered
+core/znode.h stores on_attrs
+core/znode.h stores on_held
+core/znode.h stores on_relisting
+core/znode.h stores on_seen
+ending.h stores on_timeout
+events/change_impl.h stores observe
+events/compare_impl.h stores on_difference
+events/inject_impl.h stores on_attached
+events/overflow.c stores is_drained
+events/overflow.c stores raise
+events/prefetch.h stores on_answer
+events/readers.h stores answer
+lock/contender_impl.h stores on_lost
+messages.c stores on_end
+messages.c stores on_line
+names/audience.c stores deliver
+replica.c stores on_restarted
+stale.h stores on_state
+EOF
+
+# A hook is a stored function pointer that a higher module can set: one in a header, or in a file
+# that takes function pointers from others. A pointer named "then" is no hook, because it answers the
+# caller of one operation.
+cat >hooks.awk <<'EOF'
+# Removes the first declaration of a function pointer from the line. Returns its name, or "".
+function take_pointer(	name) {
+	if (!match($0, /\(\*(const )?[a-z_0-9]+(\[[^]]*\])?\)\(|_(fn|cb) \*?[a-z_0-9]+[[;,) ]/))
+		return ""
+	name = substr($0, RSTART, RLENGTH)
+	$0 = substr($0, RSTART + RLENGTH)
+	gsub(/^(\(\*(const )?|_(fn|cb) \*?)|[[;,) ].*/, "", name)
+	return name
+}
+
+/^[ \t]*(\/\*|\*[ \t\/])/ { next }
+/^typedef.*\(/ && !/_fn\)?\(/ { print FILENAME " has a function type whose name lacks _fn" }
+/^[a-z].*[{]$/ && !/[(=]/ { is_in_struct = 1 }
+/^[}]/ { is_in_struct = 0 }
+/^[a-z]/ { is_public = !/^(static|typedef)/ }
+/^[{]/ { is_public = 0 }
+
+{
+	is_stored = is_in_struct || /^[a-z]/ && !/^typedef/ && !/[a-z_0-9]\(/
+	is_open[FILENAME] += FILENAME ~ /\.h$/
+	while ((name = take_pointer()) != "") {
+		if (name != "then" && is_stored)
+			stored[FILENAME " stores " name] = FILENAME
+		is_open[FILENAME] += name != "then" && is_public && !is_in_struct
+	}
+}
+
+END {
+	for (hook in stored)
+		if (is_open[stored[hook]])
+			print hook
+}
+EOF
+hooks=$PWD/hooks.awk
+
+# check_tangles DIR: compares the ways upward in that copy of fs/ with the list.
+check_tangles () {
+	{
+		check_calls "$1" "$fs_parts" | sed -E 's/:[0-9]+: ([a-z_0-9]+) .*/ calls \1/'
+		(cd "$1" && find -- * -name '*.[ch]' -exec awk -f "$hooks" -- {} +)
+	} | LC_ALL=C sort >actual &&
+	LC_ALL=C sort tangles | diff - actual
+}
+
+test_expect_success 'the mount has exactly the listed calls and hooks that lead upward' '
+	check_tangles "$srcdir/fs"
+'
+
+test_expect_success 'a new call, callback, hook or module is found, and so is a needless entry' - <<\EOT
+	cp -R "$srcdir/fs" fs &&
+	chmod -R u+w fs &&
+	printf '\tznode_get(fs);\n' >>fs/core/node.c &&
+	printf '\tcall_later(lock_release, fs);\n' >>fs/file/draft.c &&
+	sed -i 's/^struct fs {$/&\n\tvoid (*on_new)(struct fs *fs);\n\tznode_seen_fn seen;/' fs/core/fs.h &&
+	printf 'static pause_fn hook;\nvoid set_hook(pause_fn new_hook)\n{\n}\n' >>fs/core/retry.c &&
+	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/core/name.c &&
+	echo >fs/core/new.c &&
+	sed -i s/root_is_link/gone/ fs/core/znode_fresh.c &&
+	sed -i /print_status/d fs/core/fs.h &&
+	! check_tangles fs >changes &&
+	grep '^[<>]' changes | LC_ALL=C sort >actual &&
+	cat >expected <<-\END &&
+	< core/fs.h stores print_status
+	< core/znode_fresh.c calls root_is_link
+	> core/fs.h stores on_new
+	> core/fs.h stores seen
+	> core/new.c has no place among the modules
+	> core/node.c calls znode_get
+	> core/retry.c stores hook
+	> file/draft.c calls lock_release
+	END
+	test_cmp expected actual
 EOT
 
 # store.c derives the standing of stored data. All other code asks quorum/rights.h or standing.h.

@@ -64,7 +64,7 @@ void at_readlink(struct request *request, struct old *old)
 	struct bytes target;
 
 	if (old->kind != OLD_LOCAL) {
-		visit(request, old, 0, OLD_VALUE, give_target, NULL);
+		visit_old(request, old, 0, OLD_VALUE, give_target, NULL);
 		return;
 	}
 	target = node_local_target(memory);
@@ -130,7 +130,7 @@ static void on_file(struct request *request, struct old *old, void *data, int er
 
 void at_open(struct request *request, struct old *old)
 {
-	visit(request, old, R_OK, OLD_VALUE | OLD_UNSPENT, on_file, NULL);
+	visit_old(request, old, R_OK, OLD_VALUE | OLD_UNSPENT, on_file, NULL);
 }
 
 void at_read(struct request *request, const struct fuse_file_info *fi, size_t size, off_t offset)
@@ -169,7 +169,7 @@ static void on_dir(struct request *request, struct old *dir, void *data, int err
 void at_opendir(struct request *request, struct old *dir)
 {
 	if (dir->kind == OLD_ZNODE)
-		visit(request, dir, R_OK, OLD_NAMES | OLD_UNSPENT, on_dir, NULL);
+		visit_old(request, dir, R_OK, OLD_NAMES | OLD_UNSPENT, on_dir, NULL);
 	else
 		give_handle(request, dir, NULL);
 }

@@ -229,7 +229,7 @@ void at_lookup(struct request *request, struct old *dir, const char *shown)
 	else if (dir->kind == OLD_SINCE)
 		look_in_since(lookup);
 	else if (dir->kind == OLD_ZNODE)
-		visit(request, dir, X_OK, 0, look_in_znode, lookup);
+		visit_old(request, dir, X_OK, 0, look_in_znode, lookup);
 	else if (dir->kind == OLD_ZKFS && strcmp(shown, "local") == 0)
 		end_with(lookup, OLD_LOCAL);
 	else

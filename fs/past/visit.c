@@ -80,8 +80,8 @@ static void go_on(struct visit *visit)
 		old_get(znode_of(visit->old), visit->need, on_znode, visit);
 }
 
-void visit(struct request *request, struct old *old, int want, unsigned need, visit_then_fn then,
-	   void *data)
+void visit_old(struct request *request, struct old *old, int want, unsigned need,
+	       visit_then_fn then, void *data)
 {
 	struct visit *visit = mem_alloc(sizeof(*visit));
 

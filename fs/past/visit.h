@@ -13,7 +13,7 @@
  * node's znode. then runs once, with 0 or an errno; the request and the node are held until then.
  */
 typedef void (*visit_then_fn)(struct request *request, struct old *old, void *data, int error);
-void visit(struct request *request, struct old *old, int want, unsigned need, visit_then_fn then,
-	   void *data);
+void visit_old(struct request *request, struct old *old, int want, unsigned need,
+	       visit_then_fn then, void *data);
 
 #endif
