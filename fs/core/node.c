@@ -516,7 +516,7 @@ static msec_t changed_ms(const struct znode *dir, const struct zk_stat *zk_stat,
 
 	if (dir && (stored->has & ATTRS_CTIME) && stored->ctime_ms > ms)
 		ms = stored->ctime_ms;
-	return dir && dir->listed_ms > ms ? dir->listed_ms : ms;
+	return dir && dir->names_changed_ms > ms ? dir->names_changed_ms : ms;
 }
 
 struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir)

@@ -308,10 +308,10 @@ void znode_unuse(struct fs *fs, struct znode *znode)
 static void date_list(struct znode *znode, const struct zk_stat *stat)
 {
 	if (znode->exists && znode->stat.czxid != stat->czxid)
-		znode->listed_ms = 0;
-	else if (znode->exists && znode->stat.pzxid != stat->pzxid && !znode->is_listed_ms_new)
-		znode->listed_ms = msec_wall();
-	znode->is_listed_ms_new = false;
+		znode->names_changed_ms = 0;
+	else if (znode->exists && znode->stat.pzxid != stat->pzxid && !znode->awaits_names_stat)
+		znode->names_changed_ms = msec_wall();
+	znode->awaits_names_stat = false;
 }
 
 /* Whether the Stat shows a change, which perhaps no event has reported. */
@@ -374,8 +374,8 @@ void znode_listed_anew(struct fs *fs, struct bytes path)
 	dir = entry_find(fs, zk_path_parent(path));
 	if (!dir)
 		return;
-	dir->listed_ms = msec_wall();
-	dir->is_listed_ms_new = true;
+	dir->names_changed_ms = msec_wall();
+	dir->awaits_names_stat = true;
 }
 
 void znode_noticed(struct fs *fs, struct bytes parent)
@@ -384,7 +384,7 @@ void znode_noticed(struct fs *fs, struct bytes parent)
 
 	znode_forget(fs, parent, ZNODE_STAT | ZNODE_CHILDREN);
 	if (znode)
-		znode->is_listed_ms_new = true;
+		znode->awaits_names_stat = true;
 }
 
 void znode_made_as_file(struct fs *fs, struct bytes path, zxid_t czxid)

@@ -166,12 +166,12 @@ struct znode {
 	struct cached_listing *listing; /* owned; or NULL */
 	unsigned unlisted_count;        /* lookups that found no listing */
 	unsigned mean_name_size;        /* in the last list, which may have been evicted; or 0 */
-	bool is_listed_ms_new; /* the Stat that shows the change at listed_ms is still to come */
+	bool awaits_names_stat;         /* No Stat shows the change at names_changed_ms yet. */
 	/*
 	 * The wall clock when this mount has heard of a name that came or went; 0: of
 	 * none yet. pzxid, which the Stat has, is no time.
 	 */
-	msec_t listed_ms;
+	msec_t names_changed_ms;
 	zxid_t file_czxid; /* of the empty file that this mount has made here; 0: none */
 	struct list waiting;
 	struct list formers;     /* struct node: see fs/events/former.h */
@@ -265,8 +265,8 @@ bool znode_cache_shrink(struct fs *fs);
 /* Whether the entry tells what no server knows. */
 static inline bool znode_is_remembered(const struct znode *znode)
 {
-	return !znode->is_gone && (znode->listed_ms || znode->file_czxid || znode->replaced_count ||
-				   znode->attrs_are_lost);
+	return !znode->is_gone && (znode->names_changed_ms || znode->file_czxid ||
+				   znode->replaced_count || znode->attrs_are_lost);
 }
 
 /*

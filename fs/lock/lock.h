@@ -50,7 +50,7 @@ void lock_get(struct request *request, struct node *node, const struct lock_call
  */
 void lock_flush(struct request *request, struct fuse_file_info *fi);
 
-/* The kernel releases a handle: so are the locks that were taken through it. */
+/* Call this when the kernel releases a handle. It releases the locks taken through that handle. */
 void lock_release(const struct fuse_file_info *fi);
 
 /*

@@ -328,17 +328,17 @@ static void mtime_of_a_directory_moves_when_a_name_comes_or_goes(void **state)
 
 	the_znode.known = ZNODE_STAT;
 	the_znode.stat = (struct zk_stat){.czxid = 5, .mtime = 1700000000123, .cversion = 3};
-	the_znode.listed_ms = 0;
+	the_znode.names_changed_ms = 0;
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mtim.tv_sec, 1700000000);
 	assert_int_equal(stat.st_mtim.tv_nsec, 123003000);
-	the_znode.listed_ms = 1700000009001;
+	the_znode.names_changed_ms = 1700000009001;
 	the_znode.stat.cversion = 4;
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mtim.tv_sec, 1700000009);
 	assert_int_equal(stat.st_mtim.tv_nsec, 1004000);
 	assert_int_equal(stat.st_ctim.tv_sec, 1700000009);
-	the_znode.listed_ms = 0;
+	the_znode.names_changed_ms = 0;
 }
 
 static void uncommitted_size_is_shown_and_not_cached(void **state)
