@@ -11,6 +11,18 @@
  * the queues that held that data have emptied. With another C library it does nothing.
  *
  * The main thread makes all calls, because the heap is its own.
+ *
+ * Two libraries were measured instead, on a server that deletes most of its znodes. "Stall" is the
+ * most CPU time of one turn of the loop, from the first delete until the memory is back.
+ *
+ *	                     64,000 of 4 KiB, 7 of 8 deleted   1,000,000 of 250 bytes, 63 of 64
+ *	                     stall   memory before, after      stall   memory before, after
+ *	this module           4 ms   271 MiB, 181 MiB          12 ms   393 MiB, 196 MiB
+ *	malloc_trim(0)       24 ms   271 MiB,  95 MiB          38 ms   393 MiB, 107 MiB
+ *	jemalloc 5.3          3 ms   335 MiB, 182 MiB           4 ms   426 MiB, 215 MiB
+ *
+ * The stall of malloc_trim grows with the heap. jemalloc purges in a thread of its own, but needs
+ * up to a quarter more memory for the same tree, and a third more of ulimit -d.
  */
 struct heap_trim {
 	char *heap_begin;
