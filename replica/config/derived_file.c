@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "replica/store/data_dir.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 
 #define ACL_NAME "system.posix_acl_access"
@@ -47,18 +48,14 @@ static int copy_access(int fd, const char *source)
 
 static int write_new(const char *path, const char *text, const char *source)
 {
-	size_t size = strlen(text);
-	ssize_t written;
 	int fd, error;
 
 	(void)unlink(path); /* a crash may have left it; if it stays, open fails */
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return -errno;
-	written = write(fd, text, size);
-	if (written != (ssize_t)size)
-		error = written < 0 ? -errno : -ENOSPC;
-	else
+	error = disk_write(fd, text, strlen(text));
+	if (error == 0)
 		error = copy_access(fd, source);
 	if (error == 0 && fsync(fd) < 0)
 		error = -errno;

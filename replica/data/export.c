@@ -110,21 +110,6 @@ static int refuse_file(const char *path, int error, struct error *ret_error)
 	return error_set(ret_error, error, "%s can't be written: %s", path, strerror(-error));
 }
 
-static int write_all(int fd, struct buf *buf)
-{
-	size_t at = 0;
-
-	while (at < buf->size) {
-		ssize_t size = write(fd, buf->data + at, buf->size - at);
-
-		if (size < 0 && errno != EINTR)
-			return -errno;
-		at += size > 0 ? (size_t)size : 0;
-	}
-	buf_reset(buf);
-	return 0;
-}
-
 /* fill puts the next piece into buf; false behind the last. */
 typedef bool fill_fn(struct buf *buf, void *data);
 
@@ -139,8 +124,10 @@ static int write_file(const char *path, fill_fn *fill, void *data, struct error 
 	error = privacy_inherit(path,
 				path); /* as private as its folder, also when it is copied out */
 	buf_init(&buf, SIZE_MAX);
-	while (!error && fill(&buf, data))
-		error = write_all(fd, &buf);
+	while (!error && fill(&buf, data)) {
+		error = disk_write(fd, buf.data, buf.size);
+		buf_reset(&buf);
+	}
 	if (!error && fsync(fd) < 0)
 		error = -errno;
 	if (close(fd) < 0 && !error)

@@ -66,15 +66,7 @@ static int put(struct output *output, const uint8_t *bytes, size_t size)
 	if (output->size + size > output->room)
 		return -ENOSPC;
 	output->size += size;
-	while (size > 0) {
-		ssize_t written = write(output->fd, bytes, size);
-
-		if (written < 0 && errno != EINTR)
-			return -errno;
-		bytes += written > 0 ? written : 0;
-		size -= written > 0 ? (size_t)written : 0;
-	}
-	return 0;
+	return disk_write(output->fd, bytes, size);
 }
 
 static int put_all_but(struct output *output, size_t held_size)

@@ -169,11 +169,6 @@ static void begin_turn(struct driver *driver)
 
 /* ---- turns ---- */
 
-static msec_t min_ms(msec_t a, msec_t b)
-{
-	return a < b ? a : b;
-}
-
 static void on_timer(uv_timer_t *timer)
 {
 	struct driver *driver = timer->data;
@@ -196,22 +191,22 @@ static void set_timer(struct driver *driver)
 	msec_t due_ms = replica_next_tick_ms(driver->replica);
 
 	if (nascent)
-		due_ms =
-			min_ms(due_ms, nascent->opened_ms + driver->config->sessionless_timeout_ms);
-	due_ms = min_ms(due_ms, driver_jobs_due_ms(driver));
-	due_ms = min_ms(due_ms, driver_writeout_due_ms(driver));
-	due_ms = min_ms(due_ms, driver_intake_due_ms(driver));
-	due_ms = min_ms(due_ms, driver_snapshot_due_ms(driver));
-	due_ms = min_ms(due_ms, driver_repair_due_ms(driver));
-	due_ms = min_ms(due_ms, driver->room->due_ms);
+		due_ms = msec_min(due_ms,
+				  nascent->opened_ms + driver->config->sessionless_timeout_ms);
+	due_ms = msec_min(due_ms, driver_jobs_due_ms(driver));
+	due_ms = msec_min(due_ms, driver_writeout_due_ms(driver));
+	due_ms = msec_min(due_ms, driver_intake_due_ms(driver));
+	due_ms = msec_min(due_ms, driver_snapshot_due_ms(driver));
+	due_ms = msec_min(due_ms, driver_repair_due_ms(driver));
+	due_ms = msec_min(due_ms, driver->room->due_ms);
 	if (replica_tree(driver->replica))
-		due_ms = min_ms(due_ms, driver->budget->trim.due_ms);
+		due_ms = msec_min(due_ms, driver->budget->trim.due_ms);
 	if (driver->wrong_tree->retry_ms != 0)
-		due_ms = min_ms(due_ms, driver->wrong_tree->retry_ms);
+		due_ms = msec_min(due_ms, driver->wrong_tree->retry_ms);
 	if (is_lingering(driver))
-		due_ms = min_ms(due_ms, whole_of(driver)->stop_ms);
+		due_ms = msec_min(due_ms, whole_of(driver)->stop_ms);
 	if (driver_move_due_ms(driver) != 0)
-		due_ms = min_ms(due_ms, driver_move_due_ms(driver));
+		due_ms = msec_min(due_ms, driver_move_due_ms(driver));
 	if (whole_of(driver)->late_turns > 0 || driver_words_have_work(driver))
 		due_ms = now_ms;
 	whole_of(driver)->due_ms = due_ms;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "replica/http/http_impl.h"
+#include "src/base/disk.h"
 #include "src/base/mem.h"
 #include "src/io/peer_user.h"
 
@@ -162,15 +163,7 @@ static bool take_body(struct job *job, const char *bytes, size_t size)
 		http_report_limit(&job->exchange, LIMIT_HTTP_BODY_SIZE, size_max);
 		return false;
 	}
-	while (job->exchange.upload >= 0 && size > 0) {
-		ssize_t written = write(job->exchange.upload, bytes, size);
-
-		if (written < 0 && errno != EINTR)
-			return false;
-		bytes += written > 0 ? written : 0;
-		size -= written > 0 ? (size_t)written : 0;
-	}
-	return true;
+	return job->exchange.upload < 0 || disk_write(job->exchange.upload, bytes, size) == 0;
 }
 
 /* The loop has it from here on, until it resumes the connection. */

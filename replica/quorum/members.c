@@ -8,36 +8,19 @@
 #include "replica/quorum/quorum_server.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/base/properties.h"
 
 enum { NO_WEIGHT = -1 }; /* while parsing */
 
 /* ---- numbers ---- */
 
-/* Digits of the base and nothing else, up to max. */
-static bool parse_number(const char *text, int base, int64_t max, int64_t *ret_number)
-{
-	static const char digits[] = "0123456789abcdef";
-	int64_t number = 0;
-
-	if (!*text)
-		return false;
-	for (; *text; text++) {
-		char lower = *text >= 'A' && *text <= 'F' ? (char)(*text - 'A' + 'a') : *text;
-		const char *digit = memchr(digits, lower, (size_t)base);
-
-		if (!digit || number > (max - (digit - digits)) / base)
-			return false;
-		number = number * base + (digit - digits);
-	}
-	*ret_number = number;
-	return true;
-}
-
 /* The sid (or group) behind the prefix of a key. */
 static int parse_key(const char *key, const char *prefix, int64_t *ret_number)
 {
-	return parse_number(key + strlen(prefix), 10, INT64_MAX, ret_number) ? 0 : -EBADMSG;
+	const char *digits = key + strlen(prefix);
+
+	return number_parse(digits, NUMBER_DIGITS, 0, INT64_MAX, ret_number) ? 0 : -EBADMSG;
 }
 
 /* ---- members by sid ---- */
@@ -105,7 +88,7 @@ static int set_weight(struct members *members, const char *key, const char *valu
 	if (error < 0)
 		return error;
 	member = find(members, sid);
-	if (!member || !parse_number(value, 10, MEMBER_WEIGHT_MAX, &member->weight))
+	if (!member || !number_parse(value, NUMBER_DIGITS, 0, MEMBER_WEIGHT_MAX, &member->weight))
 		return -EBADMSG;
 	return 0;
 }
@@ -115,7 +98,7 @@ static int join_group(struct members *members, const char *sid_text, int64_t gro
 	struct member *member;
 	int64_t sid;
 
-	if (!parse_number(sid_text, 10, INT64_MAX, &sid))
+	if (!number_parse(sid_text, NUMBER_DIGITS, 0, INT64_MAX, &sid))
 		return -EBADMSG;
 	member = find(members, sid);
 	if (!member || member->group != MEMBER_NO_GROUP)
@@ -147,8 +130,10 @@ static int add_group(struct members *members, const char *key, const char *value
 
 static int set_version(struct members *members, const char *key, const char *value)
 {
-	(void)key; /* all of it was the prefix */
-	return parse_number(value, 16, INT64_MAX, &members->version) ? 0 : -EBADMSG;
+	(void)key;                /* all of it was the prefix */
+	if (strpbrk(value, "xX")) /* Java takes no "0x". */
+		return -EBADMSG;
+	return number_parse(value, NUMBER_HEX, 0, INT64_MAX, &members->version) ? 0 : -EBADMSG;
 }
 
 /* Servers go first: the others name them, wherever they stand. */

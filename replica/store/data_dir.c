@@ -42,15 +42,12 @@ int data_dir_make(const char *path)
 static int write_text(const char *path, const char *text, mode_t mode)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-	ssize_t size;
-	int error = 0;
+	int error;
 
 	if (fd < 0)
 		return -errno;
-	size = write(fd, text, strlen(text));
-	if (size != (ssize_t)strlen(text))
-		error = size < 0 ? -errno : -ENOSPC;
-	else if (fsync(fd) < 0)
+	error = disk_write(fd, text, strlen(text));
+	if (error == 0 && fsync(fd) < 0)
 		error = -errno;
 	if (close(fd) < 0 && error == 0)
 		error = -errno;

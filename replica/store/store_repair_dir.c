@@ -32,13 +32,6 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-static char *parent_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? mem_dup(path, (size_t)(slash - path) + (slash == path)) : mem_strdup(".");
-}
-
 /* ---- obstacles ---- */
 
 /* Return whether the nearest existing directory of the path is on that device. */
@@ -50,7 +43,7 @@ static bool is_on_device(const char *path, dev_t device)
 
 	if (stat(path, &status) == 0)
 		return status.st_dev == device;
-	parent = parent_of(path);
+	parent = disk_parent(path);
 	is_on = strcmp(parent, path) != 0 && is_on_device(parent, device);
 	free(parent);
 	return is_on;
@@ -129,7 +122,7 @@ static int make_parents(const char *path)
 
 	if (disk_exists(path))
 		return 0;
-	parent = parent_of(path);
+	parent = disk_parent(path);
 	error = strcmp(parent, path) != 0 ? make_parents(parent) : -ENOENT;
 	if (!error)
 		error = mkdir(path, PARENT_MODE) == 0 ? disk_sync_parent(path) : -errno;
@@ -170,8 +163,8 @@ int store_repair_directories(struct store *store, struct error *ret_error)
 {
 	const struct store_dir *dir = &store->fixed.dir;
 	struct place places[] = {
-		{.path = dir->data, .fd = dir->data_fd, .parent = parent_of(dir->data)},
-		{.path = dir->log, .fd = dir->log_fd, .parent = parent_of(dir->log)},
+		{.path = dir->data, .fd = dir->data_fd, .parent = disk_parent(dir->data)},
+		{.path = dir->log, .fd = dir->log_fd, .parent = disk_parent(dir->log)},
 	};
 	size_t count = dir->log_fd == dir->data_fd ? 1 : 2;
 	char *myid_path = mem_printf("%s/myid", places[0].parent);

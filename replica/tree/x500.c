@@ -3,21 +3,12 @@
 #include <string.h>
 #include <strings.h>
 
+#include "src/base/text.h"
+
 struct cursor {
 	const char *at;
 	const char *end;
 };
-
-static bool is_digit(char letter)
-{
-	return letter >= '0' && letter <= '9';
-}
-
-static bool is_hex(char letter)
-{
-	return is_digit(letter) || (letter >= 'a' && letter <= 'f') ||
-	       (letter >= 'A' && letter <= 'F');
-}
 
 /* strchr finds the '\0' behind the letters, too. */
 static bool is_one_of(const char *letters, char letter)
@@ -39,7 +30,7 @@ static bool is_number(const char *word, size_t size)
 	for (size_t i = 0; i < size; i++) {
 		if (word[i] == '.' && i > 0 && i + 1 < size && word[i - 1] != '.')
 			dots++;
-		else if (!is_digit(word[i]))
+		else if (word[i] < '0' || word[i] > '9')
 			return false;
 	}
 	return dots > 0;
@@ -103,7 +94,7 @@ static bool skip_escaped(struct cursor *cursor)
 {
 	size_t left = (size_t)(cursor->end - cursor->at);
 
-	if (left >= 2 && is_hex(cursor->at[0]) && is_hex(cursor->at[1])) {
+	if (left >= 2 && text_hex_digit(cursor->at[0]) >= 0 && text_hex_digit(cursor->at[1]) >= 0) {
 		cursor->at += 2;
 		return true;
 	}
@@ -120,7 +111,7 @@ static bool skip_encoded(struct cursor *cursor)
 {
 	const char *begin = cursor->at;
 
-	while (cursor->at < cursor->end && is_hex(*cursor->at))
+	while (cursor->at < cursor->end && text_hex_digit(*cursor->at) >= 0)
 		cursor->at++;
 	if (cursor->at == begin || (cursor->at - begin) % 2 != 0)
 		return false;

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <glob.h>
 #include <grp.h>
-#include <libgen.h>
 #include <linux/capability.h>
 #include <linux/securebits.h>
 #include <pwd.h>
@@ -29,15 +28,6 @@ static bool is_below(const char *path, const char *directory)
 {
 	return text_begins_with(path, directory) &&
 	       (path[strlen(directory)] == '/' || text_ends_with(directory, "/"));
-}
-
-static char *parent_of(const char *path)
-{
-	char *copy = mem_strdup(path);
-	char *parent = mem_strdup(dirname(copy));
-
-	free(copy);
-	return parent;
 }
 
 static bool has_ancestor_of(uid_t uid, const char *path)
@@ -194,7 +184,7 @@ static char *nearest_existing(const char *path)
 
 static int confine(const struct config *config, const struct run_as *how, uint32_t kept)
 {
-	char *config_dir = parent_of(config->path);
+	char *config_dir = disk_parent(config->path);
 	char *copies = dynamic_config_copies(config);
 	struct places places = {0};
 	int error = 0;
@@ -208,7 +198,7 @@ static int confine(const struct config *config, const struct run_as *how, uint32
 	if (how->log_dir)
 		add(&places, mem_strdup(how->log_dir));
 	if (how->pid_file)
-		add(&places, parent_of(how->pid_file));
+		add(&places, disk_parent(how->pid_file));
 	if (prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L) < 0 ||
 	    (kept && set_capabilities(kept, kept) < 0))
 		error = -errno;

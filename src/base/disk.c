@@ -62,6 +62,26 @@ char *disk_read_text(const char *path, size_t size_max)
 	return text;
 }
 
+int disk_write(int fd, const void *data, size_t size)
+{
+	for (size_t at = 0; at < size;) {
+		ssize_t count = write(fd, (const char *)data + at, size - at);
+
+		if (count < 0 && errno != EINTR)
+			return -errno;
+		at += count > 0 ? (size_t)count : 0;
+	}
+	return 0;
+}
+
+char *disk_parent(const char *path)
+{
+	char *copy = mem_strdup(path), *parent = mem_strdup(dirname(copy));
+
+	free(copy);
+	return parent;
+}
+
 int disk_sync_parent(const char *path)
 {
 	char *copy = mem_strdup(path);

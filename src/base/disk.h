@@ -11,8 +11,13 @@
 int disk_read_file(const char *path, size_t size_max, char **ret_text, size_t *ret_size);
 /* The same for an open file. */
 int disk_read_rest(int fd, size_t size_max, char **ret_text, size_t *ret_size);
-/* Returns a file that a user may have saved, decoded (text.h). NULL: it is unreadable or no text. */
+/* The same, decoded (text.h). NULL: the file is unreadable, or is no text. */
 char *disk_read_text(const char *path, size_t size_max);
+
+/* Writes all the bytes, also after a signal or a short write. */
+int disk_write(int fd, const void *data, size_t size);
+
+char *disk_parent(const char *path); /* dirname(3); the caller frees it */
 
 /* Makes the creation, renaming or removal of path durable, by an fsync of its directory. */
 int disk_sync_parent(const char *path);
