@@ -108,6 +108,20 @@ test_expect_success "zkcli prefers the client's key store" '
 	test_grep "x509: CN=alice" out && test ! -s err
 '
 
+test_expect_success 'a PEM or password file from Windows is read, or the cause is named' - <<\EOT
+	store=-Dzookeeper.ssl.keyStore &&
+	sed 's/$/\r/' tls/bob.pem | iconv -t UTF-16 >wide.pem &&
+	test_equal CN=bob "$(identity $store.location=wide.pem)" &&
+	iconv -t UTF-16LE tls/bob.pem >wide.pem &&
+	identity $store.location=wide.pem 2>&1 | grep 'save it as UTF-8' &&
+	for form in 'hidden\r\n' '\357\273\277hidden' '\377\376h\0'
+	do
+		printf "$form" >windows &&
+		identity $store.location=tls/alice.p12 $store.passwordPath=windows 2>&1 |
+			grep 'a carriage return or a byte order mark' || return 1
+	done
+EOT
+
 for auth in need want
 do
 	test_expect_success "clientAuth=$auth: an unusable trust store admits no certificate" '

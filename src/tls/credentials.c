@@ -14,6 +14,7 @@
 #include "src/base/buf.h"
 #include "src/base/endian.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/tls/jks.h"
 #include "src/tls/pkcs12.h"
 
@@ -141,6 +142,23 @@ static int read_pem(struct credentials *credentials, const struct buf *content,
 	return is_good ? 0 : error_set(ret_error, -EINVAL, "%s", fault);
 }
 
+static int read_text(struct credentials *credentials, const struct buf *content,
+		     const char *password, struct error *ret_error)
+{
+	const char *fault;
+	struct buf text;
+	int error;
+
+	buf_init(&text, SIZE_MAX);
+	fault = text_decode(&text, (const char *)content->data, content->size).phrase;
+	buf_append_text(&text, "\n"); /* A BIO needs memory. */
+	error = read_pem(credentials, &text, password, ret_error);
+	if (fault && !credentials->key && sk_X509_num(credentials->certificates) == 0)
+		error = error_set(ret_error, -EINVAL, "is not PEM, PKCS12 or JKS: %s", fault);
+	buf_release(&text);
+	return error;
+}
+
 /* ---- any ---- */
 
 static bool is_jceks(const struct buf *content)
@@ -171,8 +189,15 @@ static int parse(struct credentials *credentials, const char *file, const struct
 	else if (content->size > 0 && content->data[0] == DER_SEQUENCE)
 		error = pkcs12_read(buf_bytes(content), password, credentials, ret_error);
 	else
-		error = read_pem(credentials, content, password, ret_error);
+		error = read_text(credentials, content, password, ret_error);
 	ERR_clear_error();
+	/* As in Apache, these bytes of a password file belong to the password. */
+	if (error && password && strstr(ret_error->text, "password") &&
+	    (strpbrk(password, "\r\xfe\xff") || text_begins_with(password, "\xef\xbb\xbf")))
+		(void)error_set(ret_error, error,
+				"%s; the password contains a carriage return or a byte order mark: "
+				"save its file as plain UTF-8 with Unix line ends",
+				ret_error->text);
 	return error ? error_set(ret_error, error, "%s %s", file, ret_error->text) : 0;
 }
 
