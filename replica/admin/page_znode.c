@@ -18,17 +18,11 @@ enum {
 static bool is_text(struct bytes data)
 {
 	const uint8_t *bytes = data.data;
-	struct buf repaired;
-	bool is_same;
 
 	for (size_t i = 0; i < bytes_size(data); i++)
 		if (bytes[i] < 0x20 && bytes[i] != '\t' && bytes[i] != '\n' && bytes[i] != '\r')
 			return false;
-	buf_init(&repaired, SIZE_MAX);
-	utf8_append_repaired(&repaired, data);
-	is_same = bytes_equal(buf_bytes(&repaired), data);
-	buf_release(&repaired);
-	return is_same;
+	return utf8_is_valid(data);
 }
 
 static void write_bytes(struct buf *html, struct bytes data)

@@ -19,6 +19,7 @@
 #include "replica/server/usage.h"
 #include "replica/server/watching.h"
 #include "src/base/endian.h"
+#include "src/base/text.h"
 #include "src/zk/acl_mask.h"
 #include "src/zk/erase.h"
 #include "src/zk/opcode.h"
@@ -253,23 +254,10 @@ static enum zk_code read_ping(struct read *read)
 	return ZK_OK;
 }
 
-/* String.trim: control characters go, too. */
-static struct bytes trim(struct bytes text)
-{
-	const uint8_t *begin = text.data;
-	const uint8_t *end = begin + bytes_size(text);
-
-	while (begin < end && *begin <= ' ')
-		begin++;
-	while (begin < end && end[-1] <= ' ')
-		end--;
-	return bytes_of(begin, (size_t)(end - begin));
-}
-
 /* Null, blank and "/" ask for all. */
 static bool asks_for_all(struct bytes prefix)
 {
-	struct bytes trimmed = bytes_size(prefix) > 0 ? trim(prefix) : prefix;
+	struct bytes trimmed = text_trim_bytes(prefix);
 
 	return bytes_size(trimmed) == 0 || bytes_equal_text(trimmed, "/");
 }

@@ -10,6 +10,7 @@
 #include "src/base/assert.h"
 #include "src/base/map.h"
 #include "src/base/mem.h"
+#include "src/base/text.h"
 #include "src/base/utf8.h"
 #include "src/zk/jute.h"
 
@@ -58,11 +59,7 @@ bool auth_names_have(const char *names, struct bytes name)
 		const char *end = at + strcspn(at, ",");
 		const char *next = *end ? end + 1 : NULL;
 
-		while (at < end && (unsigned char)*at <= ' ')
-			at++;
-		while (end > at && (unsigned char)end[-1] <= ' ')
-			end--;
-		if (bytes_equal(name, bytes_of(at, (size_t)(end - at))))
+		if (bytes_equal(name, text_trim_bytes(bytes_of(at, (size_t)(end - at)))))
 			return true;
 		if (!next)
 			return false;

@@ -192,21 +192,6 @@ static const char *take_text(struct buf *text, const char *at, const char *end,
 
 /* ---- entries ---- */
 
-/* String.trim cuts everything up to U+0020. */
-static char *dup_trimmed(const struct buf *text)
-{
-	const uint8_t *start = text->data;
-	size_t size = text->size;
-
-	while (size > 0 && start[0] <= ' ') {
-		start++;
-		size--;
-	}
-	while (size > 0 && start[size - 1] <= ' ')
-		size--;
-	return size > 0 ? mem_dup(start, size) : mem_strdup("");
-}
-
 static struct property *find(const struct properties *properties, const char *key)
 {
 	for (size_t i = 0; i < properties->count; i++)
@@ -273,10 +258,10 @@ static int parse_line(struct properties *properties, const struct buf *line, int
 		at = take_text(value, skip_separator(at, end), end, ends_nothing);
 	if (!at)
 		return fail(properties, number, "\\u needs four hexadecimal digits, not all zero");
-	property = find_or_add(properties, dup_trimmed(key));
+	property = find_or_add(properties, bytes_dup(text_trim_bytes(buf_bytes(key))));
 	if (!property)
 		return fail(properties, number, "too many keys");
-	property->value = dup_trimmed(value);
+	property->value = bytes_dup(text_trim_bytes(buf_bytes(value)));
 	property->line = number;
 	return 0;
 }

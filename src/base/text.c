@@ -141,6 +141,18 @@ char *text_trim(char *text, const char *blanks)
 	return text;
 }
 
+struct bytes text_trim_bytes(struct bytes text)
+{
+	const uint8_t *at = text.data;
+	size_t size = bytes_size(text);
+
+	for (; size > 0 && *at <= ' '; size--)
+		at++;
+	while (size > 0 && at[size - 1] <= ' ')
+		size--;
+	return bytes_of(size > 0 ? at : (const uint8_t *)"", size);
+}
+
 static bool is_quoted(const char *text)
 {
 	size_t size = strlen(text);

@@ -32,6 +32,9 @@ bool text_ends_with(const char *text, const char *suffix);
 char *text_trim(char *text, const char *blanks); /* in place */
 int text_compare(const void *a, const void *b);  /* for qsort(3) of an array of strings */
 
+/* As Java's String.trim, it cuts spaces and control characters. */
+struct bytes text_trim_bytes(struct bytes text);
+
 /* Removes a pair of quotes around the text, in place. Returns whether there was one. */
 bool text_unquote(char *text);
 /* A phrase about something in a typed value that is probably not meant to belong to it, or NULL. */

@@ -70,6 +70,15 @@ void utf8_append_repaired(struct buf *buf, struct bytes text)
 		buf_append(buf, bytes + appended, end - appended);
 }
 
+bool utf8_is_valid(struct bytes text)
+{
+	bool is_whole = true;
+
+	for (size_t at = 0, end = bytes_size(text); is_whole && at < end;)
+		at += piece_size((const uint8_t *)text.data + at, end - at, &is_whole);
+	return is_whole;
+}
+
 struct bytes utf8_prefix(struct bytes text, size_t size_max)
 {
 	const uint8_t *bytes = text.data;

@@ -11,6 +11,8 @@
  */
 void utf8_append_repaired(struct buf *buf, struct bytes text);
 
+bool utf8_is_valid(struct bytes text);
+
 /* At most size_max bytes of text, cut between two characters. */
 struct bytes utf8_prefix(struct bytes text, size_t size_max);
 

@@ -111,17 +111,8 @@ void show_text(struct buf *text, struct bytes value)
 
 bool show_is_text(struct bytes value)
 {
-	struct buf repaired;
-	bool is_text;
-
-	if (bytes_size(value) == 0)
-		return true;
-	buf_init(&repaired, SIZE_MAX);
-	utf8_append_repaired(&repaired, value);
-	is_text = !memchr(value.data, '\0', bytes_size(value)) &&
-		  bytes_equal(value, buf_bytes(&repaired));
-	buf_release(&repaired);
-	return is_text;
+	return bytes_size(value) == 0 ||
+	       (!memchr(value.data, '\0', bytes_size(value)) && utf8_is_valid(value));
 }
 
 enum { DUMP_WIDTH = 16 };
