@@ -32,13 +32,6 @@ static bool is_same_file(const struct stat *a, const struct stat *b)
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
 }
 
-static char *parent_of(const char *path)
-{
-	const char *slash = strrchr(path, '/');
-
-	return slash ? mem_dup(path, (size_t)(slash - path) + (slash == path)) : mem_strdup(".");
-}
-
 /* ---- obstacles ---- */
 
 /* Return whether the nearest existing directory of the path is on that device. */
@@ -50,7 +43,7 @@ static bool is_on_device(const char *path, dev_t device)
 
 	if (stat(path, &status) == 0)
 		return status.st_dev == device;
-	parent = parent_of(path);
+	parent = disk_parent(path);
 	is_on = strcmp(parent, path) != 0 && is_on_device(parent, device);
 	free(parent);
 	return is_on;
@@ -109,10 +102,8 @@ static int examine(struct place *place, struct error *ret_error)
 
 static int check_myid(const char *path, int64_t myid, struct error *ret_error)
 {
-	char *text = NULL;
-	size_t size;
-	bool is_other = disk_read_file(path, MYID_SIZE_MAX, &text, &size) == 0 &&
-			strtoll(text, NULL, 10) != myid;
+	char *text = disk_read_text(path, MYID_SIZE_MAX);
+	bool is_other = text ? strtoll(text, NULL, 10) != myid : disk_exists(path);
 
 	free(text);
 	if (is_other)
@@ -131,7 +122,7 @@ static int make_parents(const char *path)
 
 	if (disk_exists(path))
 		return 0;
-	parent = parent_of(path);
+	parent = disk_parent(path);
 	error = strcmp(parent, path) != 0 ? make_parents(parent) : -ENOENT;
 	if (!error)
 		error = mkdir(path, PARENT_MODE) == 0 ? disk_sync_parent(path) : -errno;
@@ -170,10 +161,10 @@ static int write_myid(const char *path, int64_t myid, struct error *ret_error)
 
 int store_repair_directories(struct store *store, struct error *ret_error)
 {
-	const struct store_dir *dir = &store->dir;
+	const struct store_dir *dir = &store->fixed.dir;
 	struct place places[] = {
-		{.path = dir->data, .fd = dir->data_fd, .parent = parent_of(dir->data)},
-		{.path = dir->log, .fd = dir->log_fd, .parent = parent_of(dir->log)},
+		{.path = dir->data, .fd = dir->data_fd, .parent = disk_parent(dir->data)},
+		{.path = dir->log, .fd = dir->log_fd, .parent = disk_parent(dir->log)},
 	};
 	size_t count = dir->log_fd == dir->data_fd ? 1 : 2;
 	char *myid_path = mem_printf("%s/myid", places[0].parent);
@@ -181,12 +172,12 @@ int store_repair_directories(struct store *store, struct error *ret_error)
 
 	for (size_t i = 0; !error && i < count; i++)
 		error = examine(&places[i], ret_error);
-	if (!error && !store->is_standalone)
+	if (!error && !store->fixed.is_standalone)
 		error = check_myid(myid_path, store->state.myid, ret_error);
 	for (size_t i = 0; !error && i < count; i++)
 		if (places[i].is_lost)
 			error = make_again(&places[i], ret_error);
-	if (!error && !store->is_standalone)
+	if (!error && !store->fixed.is_standalone)
 		error = write_myid(myid_path, store->state.myid, ret_error);
 	free(myid_path);
 	free(places[0].parent);
@@ -198,5 +189,5 @@ bool store_has_directories(const struct store *store)
 {
 	struct error why;
 
-	return store_dir_check_place(&store->dir, &why) == 0;
+	return store_dir_check_place(&store->fixed.dir, &why) == 0;
 }

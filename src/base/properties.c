@@ -192,21 +192,6 @@ static const char *take_text(struct buf *text, const char *at, const char *end,
 
 /* ---- entries ---- */
 
-/* String.trim cuts everything up to U+0020. */
-static char *dup_trimmed(const struct buf *text)
-{
-	const uint8_t *start = text->data;
-	size_t size = text->size;
-
-	while (size > 0 && start[0] <= ' ') {
-		start++;
-		size--;
-	}
-	while (size > 0 && start[size - 1] <= ' ')
-		size--;
-	return size > 0 ? mem_dup(start, size) : mem_strdup("");
-}
-
 static struct property *find(const struct properties *properties, const char *key)
 {
 	for (size_t i = 0; i < properties->count; i++)
@@ -266,9 +251,6 @@ static int parse_line(struct properties *properties, const struct buf *line, int
 	const char *end = at + line->size;
 	struct property *property;
 
-	if (memchr(at, '\0', line->size))
-		return fail(properties, number,
-			    "the file contains a zero byte: it must be UTF-8 text");
 	buf_reset(key);
 	buf_reset(value);
 	at = take_text(key, at, end, ends_key);
@@ -276,10 +258,10 @@ static int parse_line(struct properties *properties, const struct buf *line, int
 		at = take_text(value, skip_separator(at, end), end, ends_nothing);
 	if (!at)
 		return fail(properties, number, "\\u needs four hexadecimal digits, not all zero");
-	property = find_or_add(properties, dup_trimmed(key));
+	property = find_or_add(properties, bytes_dup(text_trim_bytes(buf_bytes(key))));
 	if (!property)
 		return fail(properties, number, "too many keys");
-	property->value = dup_trimmed(value);
+	property->value = bytes_dup(text_trim_bytes(buf_bytes(value)));
 	property->line = number;
 	return 0;
 }
@@ -321,15 +303,19 @@ static int parse_lines(struct properties *properties, const struct buf *text)
 
 int properties_parse(struct properties *properties, const char *text, size_t size)
 {
+	struct text_fault fault;
 	struct buf decoded;
 	int error = 0;
 
 	if (size > PROPERTIES_SIZE_MAX)
 		return fail(properties, 1, "the file is too large");
 	buf_init(&decoded, TEXT_SIZE_MAX);
-	text_decode(&decoded, text, size);
+	fault = text_decode(&decoded, text, size);
 	properties->entries = mem_zalloc(PROPERTIES_COUNT_MAX * sizeof(*properties->entries));
-	if (decoded.size > 0)
+	properties->is_binary = fault.phrase;
+	if (fault.phrase)
+		error = fail(properties, fault.line, fault.phrase);
+	else if (decoded.size > 0)
 		error = parse_lines(properties, &decoded);
 	buf_release(&decoded);
 	return error;

@@ -12,8 +12,13 @@
  * are taken as they are.
  */
 
-/* Appends the text in UTF-8, without the mark. text->error tells if it is full. */
-void text_decode(struct buf *text, const char *data, size_t size);
+struct text_fault {
+	const char *phrase; /* NULL: there is none */
+	int line;
+};
+
+/* Fills an empty buffer with the text in UTF-8, without the mark. Zero bytes are a fault. */
+[[nodiscard]] struct text_fault text_decode(struct buf *text, const char *data, size_t size);
 
 /* Appends one character. c is at most 0x10ffff. */
 void text_append_utf8(struct buf *text, uint32_t c);
@@ -26,6 +31,9 @@ bool text_begins_with(const char *text, const char *prefix);
 bool text_ends_with(const char *text, const char *suffix);
 char *text_trim(char *text, const char *blanks); /* in place */
 int text_compare(const void *a, const void *b);  /* for qsort(3) of an array of strings */
+
+/* As Java's String.trim, it cuts spaces and control characters. */
+struct bytes text_trim_bytes(struct bytes text);
 
 /* Removes a pair of quotes around the text, in place. Returns whether there was one. */
 bool text_unquote(char *text);
