@@ -73,13 +73,9 @@ zoo_find_config () {
 	esac
 }
 
-# value_of KEY: what the configuration says; the last one counts. sed reads the simple forms
-# if zkfsd is missing or older than --get, so that a server can be stopped during a rollback.
+# value_of KEY: what the configuration says.
 value_of () {
-	(PATH=$here:$PATH && command -v zkfsd >/dev/null && zkfsd --get "$1" -- "$config") ||
-	zoo_text "$config" |
-		sed -n "s/^[[:blank:]]*$1[[:blank:]]*[=:[:blank:]][[:blank:]]*//p" |
-		sed -n '$s/[[:blank:]]*$//; $s/\\\(.\)/\1/g; $p'
+	PATH=$here:$PATH zkfsd --get "$1" -- "$config"
 }
 
 # What Apache's script does: a log beside the configuration's folder. Elsewhere the server chooses.

@@ -81,12 +81,6 @@ test_expect_success 'zkServer.sh and zkServer-initialize.sh read every form' - <
 		zkServer.sh stop "$form" | grep "file data/zookeeper_server.pid"'
 EOT
 
-test_expect_success 'zkServer.sh works beside a zkfsd that lacks --get' - <<\EOT
-	mkdir old && cp "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" old &&
-	ln -s /bin/false old/zkfsd &&
-	old/zkServer.sh stop forms/crlf | grep "file data/zookeeper_server.pid"
-EOT
-
 test_expect_success 'zkfs-backup reads every form' - <<\EOT
 	export ZKFS_BACKUP_DIR=backups &&
 	test_status 1 env ZKFS_BACKUP_CONFIG=absent zkfs-backup --prepare &&

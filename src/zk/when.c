@@ -110,7 +110,8 @@ static msec_t take_date_ms(struct scan *scan)
 		scan->is_bad = true;
 	date.tm_mday = day = take_field(scan, 2, 1, 31);
 	seconds = timegm(&date);
-	if (date.tm_mday != day) /* timegm has turned 30 February into a day of March */
+	/* timegm turns 30 February into a day of March, and fails beyond the range of time_t. */
+	if (date.tm_mday != day || seconds < 0)
 		scan->is_bad = true;
 	return seconds * SECOND_MS;
 }
