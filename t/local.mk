@@ -44,6 +44,10 @@ EXTRA_DIST += %D%/catalog $(SH_TESTS) \
 	%D%/life/steps/restores.py \
 	%D%/life/steps/step.py
 
+# Each release in scripts/releases has an archive of its data.
+EXTRA_DIST += %D%/stored/make.sh \
+	$(shell $(AWK) '/^[0-9]/ { print "t/stored/" $$1 ".tar.xz" }' $(top_srcdir)/scripts/releases)
+
 include t/lib/local.mk
 
 # A test program links the LDADD of its folder: the pattern with the longest folder applies. It

@@ -5,33 +5,31 @@ test_description="the README's nodes and the manual's procedures, on four Debian
 . "$srcdir/t/lib/hosts.sh"
 . "$srcdir/t/lib/manual.sh"
 . "$srcdir/t/lib/package.sh"
-. "$srcdir/t/lib/releases.sh"
+. "$srcdir/t/lib/stored.sh"
 test_skip_file_without PACKAGE,DEBOOTSTRAP,FUSE,VETH,BRIDGE,OVERLAY
 
 image=$PWD/image init=/lib/systemd/systemd
 
 prereq_SYSTEMD () { :; }
 
-# add_old_package RELEASE
-add_old_package () {
-	use_release "$1"
+add_released_package () {
 	prereq_RELEASED_SOURCE || return 0
 	if test ! -e "$release_dir.deb"
 	then
-		git clone -q --shared "$srcdir" "$1" &&
-		git -C "$1" checkout -q "$release_commit" &&
-		"$1/scripts/package" >out &&
+		git clone -q --shared "$srcdir" released &&
+		git -C released checkout -q "$release_commit" &&
+		released/scripts/package >out &&
 		mkdir -p "${release_dir%/*}" &&
-		mv "$1/$(tail -n 1 out)" "$release_dir.deb"
+		mv "released/$(tail -n 1 out)" "$release_dir.deb"
 	fi &&
-	cp "$release_dir.deb" "$image/root/$1.deb"
+	cp "$release_dir.deb" "$image/root/released.deb"
 }
 
 test_expect_success 'the packages are built, and a Debian system with their dependencies' - <<\EOT
 	build_package &&
 	debootstrap --variant=minbase --include=systemd,procps,openssl bookworm "$image" >out &&
 	cp "$package" "$image/root" &&
-	add_old_package 1.0.0 && add_old_package 1.1.0 && add_old_package 1.2.0 &&
+	add_released_package &&
 	chroot "$image" apt-get -q -y --no-install-recommends satisfy \
 		"$(dpkg-deb -f "$package" Depends), $(dpkg-deb -f "$package" Recommends)" >out &&
 	mkdir cgroup && mount -t cgroup2 none cgroup &&

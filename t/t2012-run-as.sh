@@ -82,7 +82,7 @@ test_expect_success "root's commands use root's directories, and leave only file
 	zkfsd --backup private/past --at "$(four_letter "$server_port" srvr | sed -n 's/^Zxid: //p')" $cfg &&
 	stop_zkfsd &&
 	chown -R root: private &&
-	for command in --verify --recover '--export private/export' '--restore private/backup' --downgrade
+	for command in --verify --recover '--export private/export' '--restore private/backup'
 	do
 		zkfsd $command $cfg && user_owns_all || return 1
 	done &&

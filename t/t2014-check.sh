@@ -77,7 +77,7 @@ test_expect_success '--strict passes harmless settings, and its own output' - <<
 		"$zkfsd" --check --strict zoo.cfg >said &&
 	"$zkfsd" --check --strict said >again &&
 	test_fails_with "strict needs --check" "$zkfsd" --strict zoo.cfg &&
-	test_status 1 "$zkfsd" --st zoo.cfg >said &&
+	test_status 1 "$zkfsd" --status zoo.cfg >said &&
 	test_grep "^Client port found" said
 EOT
 

@@ -121,12 +121,6 @@ test_expect_success 'switching history off removes its files, and leaves a gap' 
 	stop_zkfsd
 '
 
-test_expect_success 'a downgrade removes history' '
-	has_history_files server &&
-	"$builddir/zkfsd" --downgrade server/zoo.cfg &&
-	! has_history_files server
-'
-
 test_expect_success 'a server that has never written its tree has a past too' '
 	start_zkfsd unwritten &&
 	wait_for 30 "test \$(cat unwritten/data/zkfs-1/history.* | wc -c) -gt 48" &&

@@ -7,7 +7,6 @@ test_description='after a takeover, Apache does not serve its outdated files, an
 
 test_with_recent_apache
 test_skip_file_without APACHE,KAZOO
-use_release 1.3.0
 
 fence=version-2/log.7FFFFFFFFFFFFFFF
 
@@ -154,7 +153,7 @@ test_expect_success TMPFS 'an export that fails halfway misleads neither server,
 	umount mounted/data/version-2
 '
 
-test_expect_success RELEASED 'a directory that 1.3.0 has migrated is protected, and 1.3.0 still starts there' '
+test_expect_success RELEASED 'a directory that the latest release has migrated is protected, and still serves that release' '
 	has_old_data early &&
 	start_released early &&
 	stop_server early &&

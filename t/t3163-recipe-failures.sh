@@ -1,13 +1,12 @@
 #!/bin/sh
-test_description='zkfs-recipes(7): failing jobs and machines, and scripts of 1.2.0 beside the new ones'
+test_description='zkfs-recipes(7): failing jobs and machines, and a released script beside the new one'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 . "$srcdir/t/lib/recipes.sh"
 . "$srcdir/t/lib/releases.sh"
-use_release 1.2.0
 
-# start_released MACHINE NAME: as start, with the page of 1.2.0.
+# start_released MACHINE NAME: as start, with the page of the latest release.
 start_released () {
 	mkdir -p released && git -C "$srcdir" archive "$release_commit" src/man | tar -C released -x &&
 	page_tree=released && start "$@" && page_tree=$srcdir
@@ -69,7 +68,7 @@ test_expect_success 'cron: the next machine repeats a failed job' - <<\EOT
 	test_equal 'a a b c' "$(xargs <backups)"
 EOT
 
-test_expect_success RELEASED_SOURCE 'cron: the new script and that of 1.2.0 skip the day of the other' - <<\EOT
+test_expect_success RELEASED_SOURCE 'cron: the new script and that of the latest release skip the day of the other' - <<\EOT
 	own date "exec $(command -v date)"' -d "$(cat ../today)" "$@"' && : >backups &&
 	echo 2027-02-01 >today && start_released old cron.sh && ends old && start new cron.sh && ends new &&
 	echo 2027-02-02 >today && start new cron.sh && ends new && start_released old cron.sh && ends old &&
@@ -121,15 +120,6 @@ test_expect_success 'queue: kazoo can take a job that has returned' - <<\EOT
 	start a work.sh 7>&- && wait_for 10 'grep returned m1/jobs/*' &&
 	own handle 'cat >>../attempts' && start b work.py 7>&- && wait_for 10 'grep returned attempts' &&
 	crash a && crash b
-EOT
-
-test_expect_success RELEASED_SOURCE 'queue: the job of a worker of 1.2.0 stays with its machine' - <<\EOT
-	fresh_queue && touch b/go && put slow && start_released a work.sh && wait_for 10 'grep slow attempts' &&
-	put quick && start b work.sh && wait_for 10 'grep quick attempts' &&
-	test_equal slow "$(cat m1/taken/a/*)" && crash a && crash b &&
-	touch a/go && start a work.sh && wait_for 10 '! test -e m1/taken/a/entry-*' &&
-	wait_for 10 'test "$(grep -c "a slow" attempts)" = 2' && ! grep "b slow" attempts && ! test -e overlaps &&
-	crash a
 EOT
 
 test_expect_success 'semaphore: a machine that crashes frees its place' - <<\EOT

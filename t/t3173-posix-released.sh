@@ -19,45 +19,40 @@ test_expect_success 'a tree with attributes' - <<\EOT
 	describe sample >expected
 EOT
 
-for release in 0.1.0-first 0.1.0
-do
-	use_release $release
-	test_expect_success RELEASED "the mount of $release reads it, and renames in one transaction" - <<-\EOT
-		cp -a sample a/$release &&
-		builddir=$release_dir mount_zkfs old &&
-		test_when_finished 'umount_zkfs old' &&
-		test_equal 'secret etc' "$(cat old/$release/etc/private/key) $(cat old/$release/to-dir)" &&
-		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release/etc/private/key old/$release/key &&
-		test_equal "$(zk stat /$release/etc/private pzxid)" "$(zk stat /$release/key czxid)" &&
-		"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release old/moved-$release &&
-		sync a &&
-		both_show '640 1234' '%a %u' moved-$release/key &&
-		test_equal etc "$(readlink b/moved-$release/to-dir)"
-	EOT
-done
+test_expect_success RELEASED "the mount of $release reads it, and renames in one transaction" - <<\EOT
+	cp -a sample a/$release &&
+	builddir=$release_dir mount_zkfs old &&
+	test_when_finished 'umount_zkfs old' &&
+	test_equal 'secret etc' "$(cat old/$release/etc/private/key) $(cat old/$release/to-dir)" &&
+	"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release/etc/private/key old/$release/key &&
+	test_equal "$(zk stat /$release/etc/private pzxid)" "$(zk stat /$release/key czxid)" &&
+	"$PYTHON" -c 'import os, sys; os.rename(*sys.argv[1:])' old/$release old/moved-$release &&
+	sync a &&
+	both_show '640 1234' '%a %u' moved-$release/key &&
+	test_equal etc "$(readlink b/moved-$release/to-dir)"
+EOT
 
-use_release 0.1.0
-test_expect_success RELEASED 'ls -l and cat take no more round trips than before, tar x one more a file' - <<\EOT
+test_expect_success 'ls -l and cat take no more round trips than without posix, tar x two more a file' - <<\EOT
 	mkdir -p flat/sub && for i in $(seq 18); do echo $i >flat/$i; done && : >flat/empty &&
 	chown -R 1234:4000 flat && chmod 640 flat/1* && tar -cf flat.tar flat &&
-	mkdir a/cold a/before a/after && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
+	mkdir a/cold a/plain a/posix && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
 	start_counter counted &&
-	for when in before after
+	for kind in plain posix
 	do
-		case $when in
-		before) builddir=$release_dir mount_zkfs counted noinotify $counter_addr ;;
-		after) mount_zkfs counted posix,noinotify $counter_addr ;;
+		case $kind in
+		plain) mount_zkfs counted noinotify $counter_addr ;;
+		posix) mount_zkfs counted posix,noinotify $counter_addr ;;
 		esac &&
-		cat counted/.zkfs/status && stat counted/$when &&
-		round_trips ls -l counted/cold/flat >ls-$when &&
-		round_trips cat counted/unread/flat/1 >cat-$when &&
-		round_trips tar -C counted/$when -xf flat.tar >tar-$when &&
+		cat counted/.zkfs/status && stat counted/$kind &&
+		round_trips ls -l counted/cold/flat >ls-$kind &&
+		round_trips cat counted/unread/flat/1 >cat-$kind &&
+		round_trips tar -C counted/$kind -xf flat.tar >tar-$kind &&
 		umount_zkfs counted || return 1
 	done &&
 	grep . ls-* cat-* tar-* &&
-	test "$(cat ls-after)" -le "$(cat ls-before)" &&
-	test "$(cat cat-after)" -le "$(cat cat-before)" &&
-	test "$(cat tar-after)" -le "$(($(cat tar-before) + $(tar -tf flat.tar | wc -l)))"
+	test "$(cat ls-posix)" -le "$(cat ls-plain)" &&
+	test "$(cat cat-posix)" -le "$(cat cat-plain)" &&
+	test "$(cat tar-posix)" -le "$(($(cat tar-plain) + 2 * $(tar -tf flat.tar | wc -l)))"
 EOT
 
 # serves_the_tree: the server that was started last has it, with all attributes.

@@ -3,10 +3,7 @@ test_description='a directory whose names exceed 64 MiB harms no mount'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/past.sh"
 . "$srcdir/t/lib/huge.sh"
-. "$srcdir/t/lib/releases.sh"
 test_skip_file_without FUSE,KAZOO
-
-use_release 1.1.0
 
 # The long form overflows the queue of events (fs/events/overflow.h).
 burst_count=10
@@ -90,12 +87,11 @@ test_expect_success 'the mount lists the directory once the server has more memo
 	wait_for 30 "ls tight/top/huge >names" && test_grep "^file$" names && umount_zkfs tight
 '
 
-test_expect_success RELEASED 'a server that ignores the limit sends the list to a mount only once' '
-	own_builddir=$builddir builddir=$release_dir &&
-	start_zkfsd older && builddir=$own_builddir &&
+test_expect_success APACHE 'a server that ignores the limit sends the list to a mount only once' '
+	export _JAVA_OPTIONS=-Xmx2g && start_apache apache maxSessionTimeout=60000 &&
 	fill_huge && before=$(sent_mib) &&
-	mount_zkfs old && is_refused old &&
-	mount_zkfs old-nodes watch=nodes && is_refused old-nodes &&
+	mount_zkfs old timeout=60 && is_refused old &&
+	mount_zkfs old-nodes timeout=60,watch=nodes && is_refused old-nodes &&
 	test $(($(sent_mib) - before)) -lt 140 &&
 	cli deleteall /top && ! zk exists /top
 '

@@ -3,7 +3,6 @@ test_description='a server says which paths have changed since a zxid, or refuse
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
-. "$srcdir/t/lib/releases.sh"
 
 cat >names.py <<\EOT
 import struct
@@ -213,16 +212,6 @@ is_unknown () {
 	! grep -i 'zookeeper//\|marshal' "$1/log" &&
 	stop_server "$1"
 }
-
-for name in 1.0.0 1.1.0 1.2.0
-do
-	use_release "$name"
-	test_expect_success RELEASED "release $name is asked without harm" '
-		prepare_server "$name" &&
-		launch "$name" "$release_dir/zkfsd" -f "$name/zoo.cfg" && wait_until_it_serves &&
-		is_unknown "$name"
-	'
-done
 
 test_expect_success APACHE 'Apache is asked without harm' '
 	start_apache apache && is_unknown apache

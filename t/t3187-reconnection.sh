@@ -3,10 +3,7 @@ test_description='a reconnection or a setACL costs a mount only what has changed
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
-. "$srcdir/t/lib/releases.sh"
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
-
-use_release 1.2.0
 
 make_tree () {
 	lines "create /tree" "create /w" "create /far" "create /far/g" | cli &&
@@ -17,9 +14,7 @@ make_tree () {
 serve () {
 	serve_name=$1
 	shift
-	prepare_server "$serve_name" maxSessionTimeout=120000 "$@" &&
-	launch "$serve_name" "${zkfsd:-$builddir/zkfsd}" -f "$serve_name/zoo.cfg" &&
-	wait_until_it_serves &&
+	start_zkfsd "$serve_name" maxSessionTimeout=120000 "$@" &&
 	make_tree && way=$serve_name.way && start_proxy "$way"
 }
 
@@ -258,11 +253,6 @@ test_expect_success 'so it does at a member whose history has a gap' '
 	has_walked g | grep "has a gap" &&
 	disconnect g && reconnect g && test_equal 1 "$(has_walked g | wc -l)" &&
 	umount_zkfs g && stop_ensemble
-'
-
-test_expect_success RELEASED 'so it does with release 1.2.0' '
-	zkfsd=$release_dir/zkfsd && serve released && zkfsd= && attach r &&
-	raises_missed_events r && has_walked r && umount_zkfs r
 '
 
 test_done

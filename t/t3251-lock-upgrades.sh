@@ -4,7 +4,6 @@ test_description='of the holders of a shared lock that try to upgrade it togethe
 . "$srcdir/t/lib/releases.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
-use_release 1.2.0
 
 prereq_SQLITE3 () { needs_program sqlite3; }
 
@@ -84,7 +83,7 @@ test_expect_success 'of two upgrades by F_SETLK, exactly one succeeds' '
 	test_equal 1 "$(sort -u winners)"
 '
 
-test_expect_success RELEASED 'with a mount of release 1.2.0 as the rival, never both succeed' '
+test_expect_success RELEASED 'with a mount of the latest release as the rival, never both succeed' '
 	(builddir=$release_dir && mount_zkfs old "" $delay_addr) &&
 	upgrade_together a old >winners && upgrade_together old a >>winners &&
 	test_grep 1 winners && ! grep 2 winners

@@ -4,8 +4,6 @@ test_description='zkrun: while the lock is safe, processes get time to finish, a
 test_on_both_servers
 test_skip_file_without FUSE,ROOT
 . "$srcdir/t/lib/zkrun.sh"
-. "$srcdir/t/lib/releases.sh"
-use_release 1.2.0
 
 # It logs each SIGTERM, and ends when the file "done" appears.
 script patient <<\END
@@ -161,15 +159,6 @@ test_expect_success 'only the new request renews a lease then, and the wait has 
 	assert error_of(hold, plain) == errno.ESHUTDOWN
 	EOF
 	wait_for 10 'test -z "$(mount_pids asked)"'
-EOT
-
-test_expect_success RELEASED 'on a mount of 1.2.0, a command has the time that the mount waits' - <<\EOT
-	mkdir old old-mount && launch old-mount "$release_dir/zkfs" -f "$server_addr" "$PWD/old" &&
-	wait_for 20 'test -e old/.zkfs/status' &&
-	zkrun lock --once key old/once true && test_equal key "$(zk get /once)" &&
-	spawn a lock --grace 60 old/f patient && runs a && successor &&
-	kill "$(cat old-mount/pid)" && gets_term a && passes 1800 &&
-	saves a && ends a 75 && ends b 0 && ! grep 'left to expire' old-mount/log
 EOT
 
 # A new mount's lease has almost 10 seconds, and the command is stopped when 2 remain. The first

@@ -66,10 +66,9 @@ test_expect_success 'mistakes are refused with one line' - <<\EOT
 	refused 64 'exactly one argument' zkrun lock m1/f -c true extra
 EOT
 
-test_expect_success '-c runs a line with the shell, and the abbreviations of 1.2.0 work' - <<\EOT
+test_expect_success '-c runs a line with the shell' - <<\EOT
 	test_equal /bin/sh "$(env -u SHELL zkrun lock m1/f -c 'echo $0')" &&
-	test_equal '-c line' "$(SHELL=/bin/echo zkrun lock m1/f --command line)" &&
-	zkrun lock --n --no --s m1/f true && zkrun wait --g m1/absent
+	test_equal '-c line' "$(SHELL=/bin/echo zkrun lock m1/f --command line)"
 EOT
 
 test_expect_success '-v reports the holder, the wait, the grant and the release' - <<\EOT

@@ -4,8 +4,6 @@ test_description='zkrun watch examines only what has changed, and still finds wh
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,XATTR,ROOT
 . "$srcdir/t/lib/zkrun.sh"
-. "$srcdir/t/lib/releases.sh"
-use_release 1.2.0
 
 # The tree /t has 1,000 files, so no test lasts until its next periodic walk.
 
@@ -254,13 +252,6 @@ test_expect_success 'the journal of a new mount is not taken for that of the old
 	watch_tree posix &&
 	runs_after paused eval 'umount_zkfs m && zk set /t/8/7 missed && mount_in_background m posix &&
 		getfattr -n user.zk.journal m/t'
-EOT
-
-test_expect_success RELEASED 'a mount of 1.2.0, which has no journal, is polled' - <<\EOT
-	mkdir old old.zkfs && launch old.zkfs "$release_dir/zkfs" -f -o noinotify "$server_addr" old &&
-	test_when_finished 'umount old' && wait_for 20 'test -d old/t' &&
-	watched=old/t && spawn a watch $watched count && wait_for 30 'test -s a/runs' &&
-	runs_after zk set /t/0/0 new && runs_after zk set /t/0/1 new
 EOT
 
 test_done

@@ -2,7 +2,6 @@
 test_description='.zkfs/since: every change from a transaction on; and servers without history'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/posix.sh"
-. "$srcdir/t/lib/releases.sh"
 test_skip_file_without FUSE,ROOT,KAZOO
 
 # next_zxid MOUNT: the first that has not been used.
@@ -139,11 +138,6 @@ has_no_history () {
 
 test_expect_success 'a zkfsd without history gives EOPNOTSUPP' - <<\EOT
 	start_zkfsd off history.retain=0 && has_no_history m-off
-EOT
-
-use_release 0.1.0
-test_expect_success RELEASED 'so does a released one' - <<\EOT
-	builddir=$release_dir start_zkfsd released && has_no_history m-released
 EOT
 
 test_expect_success APACHE "so does Apache's" - <<\EOT

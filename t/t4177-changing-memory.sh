@@ -4,14 +4,12 @@ test_description='the memory budget follows the limits of the system, also when 
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
 . "$srcdir/t/lib/budget.sh"
-. "$srcdir/t/lib/releases.sh"
 
 prereq_IMITATED_CGROUP () {
 	grep -q '^0::' /proc/self/cgroup || { echo "no cgroup of version 2"; return 1; }
 	unshare --mount true
 }
 test_skip_file_without ROOT,OWN_MEMORY,IMITATED_CGROUP
-use_release 1.2.0
 
 # set_limit N FILE MIB|max: changes a file of the imitated cgroup of server N.
 set_limit () {
@@ -20,17 +18,17 @@ set_limit () {
 	mv "$1/new-limit" "$1/cgroup/$2"
 }
 
-# launch_limited N [DIRECTORY]: the server sees that cgroup, and N/meminfo if it exists.
+# launch_limited N: the server sees that cgroup, and N/meminfo if it exists.
 launch_limited () {
 	mkdir -p "$1/cgroup" &&
 	launch "$1" unshare --mount sh -ec '
 		mount --bind "$0/cgroup" /sys/fs/cgroup
 		! test -e "$0/meminfo" || mount --bind "$0/meminfo" /proc/meminfo
-		exec "$1/zkfsd" -f "$0/zoo.cfg"' "$1" "${2:-$builddir}"
+		exec "$1/zkfsd" -f "$0/zoo.cfg"' "$1" "$builddir"
 }
 
 start_limited () {
-	launch_limited "$@" && serves "$1"
+	launch_limited "$1" && serves "$1"
 }
 
 # limit_becomes N MIB
@@ -88,14 +86,16 @@ test_expect_success "/proc/meminfo has a container's limit, but memoryLimitMb ov
 	limit_becomes one 176 && stop_zkfsd one
 '
 
+# Release 1.2.0 ignored memory.high. It wrote two numbers to memory-baseline, at half of its budget.
 # The sizes are above the new limit, just below the whole budget, and above that, as with swap.
 for mib in 70 90 110
 do
-	test_expect_success RELEASED "a tree of $mib MiB from 1.2.0 keeps its creates under memory.high" '
+	test_expect_success "a tree of $mib MiB from 1.2.0 keeps its creates under memory.high" '
 		rm -r one && write_zoo_cfg one && set_limit one memory.max 192 &&
-		set_limit one memory.high 96 && start_limited one "$release_dir" && add_mib one $mib &&
-		{ test $mib -lt 96 || wait_for 20 "test -e one/data/zkfs-1/memory-baseline"; } &&
-		stop_zkfsd one && start_limited one && add_mib one 1 &&
+		start_limited one && add_mib one $mib && stop_zkfsd one &&
+		rm -f one/data/zkfs-1/memory-baseline &&
+		{ test $mib -lt 96 || echo "0 $((192 << 20))" >one/data/zkfs-1/memory-baseline; } &&
+		set_limit one memory.high 96 && start_limited one && add_mib one 1 &&
 		set_limit one memory.high max && set_limit one memory.max 1024 && limit_becomes one 848 &&
 		set_limit one memory.high 96 && set_limit one memory.max 192 &&
 		wait_for 20 "grep \"changed from .* to 96 MiB\" one/log" &&

@@ -1,79 +1,111 @@
 #!/bin/sh
-test_description='the tree, the history and the stored attributes of a release open whole'
+test_description='the data of every release opens whole: a tree, a log, a history, a backup and an ensemble'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
 . "$srcdir/t/lib/posix.sh"
-. "$srcdir/t/lib/releases.sh"
+. "$srcdir/t/lib/restore.sh"
+. "$srcdir/t/lib/stored.sh"
+test_in_own_network
 
-test_skip_file_without FUSE,ROOT,KAZOO
-
-# is_sample DIR: DIR has the contents and the attributes of the sample.
-is_sample () {
-	describe "$1" >actual &&
-	describe sample | test_cmp - actual &&
-	diff -r --no-dereference sample "$1"
+# has_history NAME: the past and the log are those of the release. The erased values stay hidden,
+# and their records stop no walk of a client without a login.
+has_history () {
+	stored "$1" show "/zookeeper/at/$(cat expected/moment)" >actual &&
+	test_cmp expected/past actual &&
+	show_changes >actual &&
+	test_cmp expected/changes actual &&
+	test_fails_with "was erased" as super get "/zookeeper/at/$(cat expected/moment)/files/secret" &&
+	test_fails_with "was erased" as super get "/zookeeper/at/$(cat expected/moment)/private/name" &&
+	cli ls -R /zookeeper
 }
 
-test_expect_success 'a sample has links, modes, owners, times and values of every size' '
-	make_sample sample &&
-	seeded_bytes 1024 >sample/split &&
-	seeded_bytes 900000 >sample/large &&
-	touch -d 2020-01-01 sample sample/split sample/large
-'
+# is_whole NAME: this zkfsd starts on that data of the release $old, and finds all of it.
+is_whole () {
+	zkfsd --verify "$1/zoo.cfg" &&
+	start_zkfsd "$1" &&
+	serves_tree "$1" tree &&
+	{ ! is_since 1.0.0 "$old" || has_history "$1"; } &&
+	! grep -E ' (ERROR|FATAL) |is a copy|discarded' "$1/log"
+}
 
-# t4212 has the data of the earlier releases, which kept neither history nor attributes.
-for story in 1.0.0:TERM $(releases_after 0.1.0 | sed 's/$/:KILL/')
+# ensemble_is_whole: its members start together, and all of them have the tree and accept writes.
+ensemble_is_whole () {
+	members='1 2 3' && hosts=$(address_of $members) &&
+	start_member zkfsd 1 2 3 &&
+	serves_tree 1 ensemble && serves_tree 2 ensemble && serves_tree 3 ensemble &&
+	stored 1 probe /logged expected/ensemble.session &&
+	never_a_mismatch
+}
+
+for old in $releases
 do
-	use_release "${story%:*}"
-	signal=${story#*:}
-	server=$release-$signal
-
-	test_expect_success RELEASED "$story: the release stores a tree, changes it, and ends" '
-		builddir=$release_dir start_zkfsd $server "$super_digest" history.maxBytes=16M &&
-		builddir=$release_dir mount_zkfs m posix &&
-		cp -a sample m/kept && cp -a sample m/changed && echo hunter2 >m/secret &&
-		before=$(now) &&
-		echo more >>m/changed/large && chmod 600 m/changed/split &&
-		rm -r m/changed/etc m/secret &&
-		cp sample/large m/seals-a-file && rm m/seals-a-file &&
-		umount_zkfs m &&
-		as super erase /secret &&
-		all_znodes >znodes &&
-		cli log -R /changed >changes && test_grep "delete.*/changed/etc/readonly" changes &&
-		stop_server $server $signal
+	test_expect_success "$old: a server that was killed has its tree, its log and its sessions" '
+		test_when_finished kill_servers &&
+		unpack $old expected killed &&
+		is_whole killed &&
+		stored killed probe /written expected/written.session &&
+		stored killed probe /logged expected/logged.session
 	'
 
-	test_expect_success RELEASED "$story: this zkfsd has every znode, Stat, ACL and logged change" '
-		start_zkfsd $server &&
-		all_znodes | cmp znodes - &&
-		cli log -R /changed | test_cmp changes -
+	test_expect_success "$old: a server that has stopped has them too, also after the next start" '
+		test_when_finished kill_servers &&
+		unpack $old stopped &&
+		is_whole stopped && stop_zkfsd stopped && is_whole stopped &&
+		stored stopped probe /logged expected/logged.session
 	'
 
-	test_expect_success RELEASED "$story: this zkfs shows the present and the past, without the erased value" '
-		mount_zkfs m posix &&
-		chmod 640 m/changed/large && echo again >>m/changed/large &&
-		is_sample m/kept &&
-		is_sample m/.zkfs/at/$before/changed &&
-		ls m/.zkfs/at/$before | grep -x secret &&
-		! grep hunter2 m/.zkfs/at/$before/secret &&
-		umount_zkfs m &&
-		stop_server $server
+	! is_since 1.0.0 "$old" ||
+	test_expect_success FUSE "$old: a mount shows the stored attributes, now and in the past" '
+		test_when_finished kill_servers &&
+		unpack $old killed && start_zkfsd killed &&
+		mount_for_now m posix &&
+		show_files m/files >actual &&
+		test_cmp expected/files actual &&
+		chmod 700 m/files/changed/bin/run && echo again >>m/files/changed/bin/run &&
+		show_files "m/.zkfs/at/$(cat expected/moment)/files/changed" >actual &&
+		test_cmp expected/past-files actual
+	'
+
+	! is_since 0.1.0 "$old" ||
+	test_expect_success "$old: a backup is restored" '
+		test_when_finished kill_servers &&
+		unpack_copy $old backup stopped && wipe stopped &&
+		zkfsd --verify backup &&
+		zkfsd --restore backup stopped/zoo.cfg &&
+		start_zkfsd stopped &&
+		if is_since 1.0.0 $old
+		then
+			serves_tree stopped backup
+		else
+			serves_restored_tree stopped backup
+		fi
+	'
+
+	test_expect_success "$old: the members of an ensemble are upgraded together" '
+		test_when_finished kill_servers &&
+		unpack $old 1 2 3 &&
+		ensemble_is_whole &&
+		! grep "copied or moved" [123]/log
+	'
+
+	! is_since 1.3.0 "$old" ||
+	test_expect_success BIRTH_TIME "$old: so they are if all of them have moved to new disks" '
+		test_when_finished kill_servers &&
+		unpack_copy $old 1 2 3 &&
+		ensemble_is_whole &&
+		says 1 "copied or moved" && says 2 "copied or moved" && says 3 "copied or moved"
 	'
 done
 
-test_expect_success RELEASED 'the latest release serves the tree and the history again' '
-	builddir=$release_dir start_zkfsd $server &&
-	cli get /changed/large | grep -a again &&
-	cli log -R /changed | grep -Fx -f changes | test_cmp changes - &&
-	stop_server $server
-'
-
-use_release 1.0.0
-test_expect_success RELEASED '1.0.0 serves the tree again, and discards the newer history' '
-	builddir=$release_dir start_zkfsd 1.0.0-TERM &&
-	cli get /changed/large | grep -a again &&
-	test_grep "history .* is discarded" 1.0.0-TERM/log &&
-	stop_server 1.0.0-TERM
+test_expect_success RELEASED 'after a downgrade, the latest release serves the tree and the history again' '
+	test_when_finished kill_servers &&
+	unpack $release expected killed && start_zkfsd killed &&
+	zk set /files/moved again &&
+	stored killed show / >expected/tree && show_changes >expected/changes &&
+	stop_zkfsd killed &&
+	start_member released killed &&
+	serves_tree killed tree && has_history killed
 '
 
 test_done

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='a running mount takes the server of another release, from 1.2.0 on (fs/child.h)'
+test_description='a running mount takes the server of the next release, or of the previous one (fs/child.h)'
 : "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/releases.sh"
@@ -116,48 +116,44 @@ test_expect_success 'a planned restart of the server is no error' - <<\EOT
 	umount_zkfs own
 EOT
 
-for release in $(releases_after 1.1.0)
+for step in 'released this' 'this released'
 do
-	use_release "$release"
-	for step in 'released this' 'this released'
-	do
-		from=${step% *} to=${step#* }
-		name="$release, from $from to $to programs: the mount"
+	from=${step% *} to=${step#* }
+	name="from $from to $to programs: the mount"
 
-		test_expect_success RELEASED,RELEASED_SOURCE "$name keeps its session, files, locks and watches" - <<-\EOT
-			install_programs $from && start_nodes && sessions >before &&
-			mkdir m2/dir && echo old >m2/open && : >m2/.ephemeral/mine && sync m3 m4 &&
-			exec 5<>m3/open && test_when_finished 'exec 5<&-' &&
-			watch events m4/dir &&
-			spawn a lock m2/lock idle && runs a && spawn b lock m3/lock idle &&
-			wait_for 20 'grep ^waiting m3/.zkfs/locks' &&
-			install_programs $to && restart_servers &&
-			sessions | test_cmp before - && test -e m4/mine &&
-			alive "$(cat a/command)" && test ! -e b/command && tell a TERM && runs b &&
-			echo new >&5 && sync m3/open && sync m2 && test_equal new "$(cat m2/open)" &&
-			: >m2/dir/file && wait_for 20 'grep "CREATE m4/dir/file" events'
-		EOT
+	test_expect_success RELEASED,RELEASED_SOURCE "$name keeps its session, files, locks and watches" - <<-\EOT
+		install_programs $from && start_nodes && sessions >before &&
+		mkdir m2/dir && echo old >m2/open && : >m2/.ephemeral/mine && sync m3 m4 &&
+		exec 5<>m3/open && test_when_finished 'exec 5<&-' &&
+		watch events m4/dir &&
+		spawn a lock m2/lock idle && runs a && spawn b lock m3/lock idle &&
+		wait_for 20 'grep ^waiting m3/.zkfs/locks' &&
+		install_programs $to && restart_servers &&
+		sessions | test_cmp before - && test -e m4/mine &&
+		alive "$(cat a/command)" && test ! -e b/command && tell a TERM && runs b &&
+		echo new >&5 && sync m3/open && sync m2 && test_equal new "$(cat m2/open)" &&
+		: >m2/dir/file && wait_for 20 'grep "CREATE m4/dir/file" events'
+	EOT
 
-		test_expect_success RELEASED,RELEASED_SOURCE "$name keeps the log, and reads without a quorum" - <<-\EOT
-			echo last >m4/logged && wait_for 20 'grep "INFO audit: .*znode=/logged" 4/log' &&
-			! grep 'DEBUG \(zab\|server\|node\|peers\)' 4/log && kill -s USR1 "$(mount_pid m4)" &&
-			sync m4 && for n in 2 3
-			do
-				wait_for 60 "usr/zkServer.sh stop $PWD/$n/zoo.cfg" && ! is_mounted "m$n" || return 1
-			done &&
-			wait_for 60 'status_of m4 stale_source | grep "^127"' && test_equal last "$(cat m4/logged)" &&
-			wait_for 20 'grep "DEBUG \(zab\|server\|node\|peers\)" 4/log' &&
-			umount_zkfs m4
-		EOT
+	test_expect_success RELEASED,RELEASED_SOURCE "$name keeps the log, and reads without a quorum" - <<-\EOT
+		echo last >m4/logged && wait_for 20 'grep "INFO audit: .*znode=/logged" 4/log' &&
+		! grep 'DEBUG \(zab\|server\|node\|peers\)' 4/log && kill -s USR1 "$(mount_pid m4)" &&
+		sync m4 && for n in 2 3
+		do
+			wait_for 60 "usr/zkServer.sh stop $PWD/$n/zoo.cfg" && ! is_mounted "m$n" || return 1
+		done &&
+		wait_for 60 'status_of m4 stale_source | grep "^127"' && test_equal last "$(cat m4/logged)" &&
+		wait_for 20 'grep "DEBUG \(zab\|server\|node\|peers\)" 4/log' &&
+		umount_zkfs m4
+	EOT
 
-		test_expect_success RELEASED,RELEASED_SOURCE "$name keeps a data directory mounted" - <<-\EOT
-			rm -rf data && install_programs $from &&
-			(builddir=$PWD/usr && mount_zkfs e timeout=30 data/) && : >e/.ephemeral/mine &&
-			install_programs $to && kill "$(status_of e replica_pid)" &&
-			wait_for 30 'runs_installed_server e && sync e' && test -e e/mine &&
-			umount_zkfs e
-		EOT
-	done
+	test_expect_success RELEASED,RELEASED_SOURCE "$name keeps a data directory mounted" - <<-\EOT
+		rm -rf data && install_programs $from &&
+		(builddir=$PWD/usr && mount_zkfs e timeout=30 data/) && : >e/.ephemeral/mine &&
+		install_programs $to && kill "$(status_of e replica_pid)" &&
+		wait_for 30 'runs_installed_server e && sync e' && test -e e/mine &&
+		umount_zkfs e
+	EOT
 done
 
 test_done

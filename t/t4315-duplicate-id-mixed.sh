@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description="members keep their places against clones with Apache's server, earlier releases and SASL"
+test_description="members keep their places against clones with Apache's server, the latest release and SASL"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
@@ -28,36 +28,17 @@ test_expect_success APACHE "Apache's server keeps its place" '
 	keeps_place apache
 '
 
-for name in $releases
-do
-	use_release "$name"
-	test_expect_success RELEASED "release $name keeps its place" '
-		keeps_place released
-	'
-done
-
-# Later releases report the ID of their ensemble.
-use_release 1.1.0
-
-test_expect_success RELEASED 'status warns of a listed server whose older ensemble has another leader' '
-	write_ensemble other -- standaloneEnabled=false &&
-	start_member released other &&
-	{ "$zkcli" -server "$(address_of 2),$(address_of other)" status >out || :; } &&
-	says "$(address_of other) has another leader"
+test_expect_success RELEASED 'the latest release keeps its place' '
+	keeps_place released
 '
 
-use_release 1.2.0
-
-test_expect_success RELEASED 'a clone that older members do not answer gets safe advice' '
-	stop_ensemble && start_member released 1 2 3 &&
-	for at in 1 3
-	do
-		launch_clone zkfsd $at &&
-		soon_says clone$at "check that no other server has this ID" && ! says "newest data" &&
-		wait_for 30 "grep \"no other server has this ID\" clone$at/log" &&
-		! grep -e --recover out clone$at/log &&
-		kill_member clone$at || return 1
-	done
+# An ensemble that Apache's servers or release 0.1.0 have created has no ID.
+test_expect_success APACHE 'status warns of a listed server whose ensemble has no ID, and another leader' '
+	write_ensemble other -- standaloneEnabled=false &&
+	start_member apache other && stop_member other && start_member zkfsd other &&
+	{ "$zkcli" -server "$(address_of 2),$(address_of other)" status >out || :; } &&
+	says "$(address_of other) has another leader" &&
+	stop_member other
 '
 
 cat >jaas.conf <<\END

@@ -171,7 +171,6 @@ moves_under () {
 	have_last 1 2 3
 }
 
-use_release "$latest_release"
 test_expect_success RELEASED 'a leader of the latest release synchronizes such members too' '
 	moves_under released
 '

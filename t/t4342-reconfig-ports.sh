@@ -7,9 +7,6 @@ test_description='a reconfig explains its refusals, opens no plain port, and lea
 
 test_skip_file_without KAZOO,OPENSSL
 
-# The first release has no reconfig.
-use_release 1.0.0
-
 # ask N ARGUMENT...: zkcli reconfig at that member.
 ask () {
 	ask_at=$(address_of "$1") &&
@@ -164,10 +161,6 @@ lead_by () {
 	test_fails_with 'gave no reason' ask 3 -remove 1,2 &&
 	let_lead 3
 }
-
-test_expect_success RELEASED 'a server stays TLS-only under a released leader' '
-	lead_by released && stays_tls_only
-'
 
 test_expect_success APACHE "a server stays TLS-only under Apache's leader" '
 	lead_by apache && stays_tls_only

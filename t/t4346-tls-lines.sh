@@ -8,7 +8,6 @@ test_description='server lines with a TLS port: the ports follow them, now and a
 test_skip_file_without OPENSSL
 # The system's server is older than 3.10.
 unset APACHE_CLASSPATH
-use_release 1.2.0
 
 # Server 3 always has its plain port.
 cli () {
@@ -56,20 +55,6 @@ test_expect_success 'three servers begin with plain ports' - <<\EOT
 	free_port && other=$ret_port &&
 	start_member zkfsd 1 2 3 &&
 	let_lead 3
-EOT
-
-test_expect_success RELEASED 'a member of release 1.2.0 prevents a TLS port, even while it is down' - <<\EOT
-	stop_member 2 && start_member released 2 &&
-	test_fails_with 'a server line with a TLS port; upgrade it first' give 1 $plain $secure &&
-	stop_member 2 &&
-	test_fails_with 'server 2 runs zkfs 1.2.0' give 1 $plain $secure &&
-	test_fails_with 'the version of server.2 is unknown' give 1 $plain $secure &&
-	cli reconfig -add "7=elsewhere.invalid:1:2:observer;$(address_of 3)" &&
-	test_fails_with 'the version of server.7 is unknown' give 1 $plain $secure &&
-	cli reconfig -add "7=0.0.0.0:1:2:observer;0.0.0.0:$(cat 3/port)" &&
-	test_fails_with 'the version of server.7 is unknown' give 1 $plain $secure &&
-	cli reconfig -remove 7 &&
-	start_member zkfsd 2
 EOT
 
 test_expect_success APACHE "zkcli finds a member of Apache's that is too old" - <<\EOT

@@ -103,9 +103,6 @@ do
 		then
 			zkfsd --export 3/data 3/zoo.cfg &&
 			rm -r 3/data/zkfs-1
-		elif test $kind = released
-		then
-			zkfsd --downgrade 3/zoo.cfg
 		fi &&
 		zkfsd --verify 3/data >before &&
 		launch_member $kind 3 &&

@@ -210,20 +210,6 @@ runs () {
 	test "$(readlink "/proc/$(cat "$1/data/zookeeper_server.pid")/exe")" = "$(readlink -f "$2")"
 }
 
-use_release 0.1.0
-test_expect_success RELEASED 'Downgrade to 0.1.0, and Upgrade' '
-	follow "Return to 0.1.0" &&
-	install "$release_dir/zkfsd" 1 &&
-	on 1 "zkServer.sh start; until zkServer.sh status; do sleep 1; done" &&
-	runs 1 "$release_dir/zkfsd" &&
-	zk_at 1 set /value friday &&
-	install "$builddir/zkfsd" 1 &&
-	follow Upgrade 2 &&
-	runs 1 "$builddir/zkfsd" &&
-	all_serve friday 1 2 3
-'
-
-use_release "$latest_release"
 test_expect_success RELEASED 'Upgrade an ensemble of the latest release, the leader last' '
 	install "$release_dir/zkfsd" 1 2 3 &&
 	each "zkServer.sh restart" 1 2 3 &&

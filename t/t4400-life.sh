@@ -11,7 +11,7 @@ test_with_recent_apache
 test_skip_file_without KAZOO,OPENSSL
 
 # The slowest come first.
-seeds='245 288 849 168 654 580 197 399 68'
+seeds='849 70 168 654 288 580 197 399 68'
 test -z "${TEST_LONG-}" || seeds=$(seq 1 200)
 seeds=${TEST_SEEDS:-$seeds}
 
@@ -57,17 +57,12 @@ test_expect_success APACHE "no step with Apache's server was skipped" '
 	! grep "apache (skipped)" report
 '
 
-for pair in "first 0.1.0-first" "second 0.1.0" "latest $latest_release"
-do
-	use_release "${pair#* }"
+test_expect_success RELEASED 'no step with the latest release was skipped' '
+	! grep "release (skipped)" report
+'
 
-	test_expect_success RELEASED "no step with release $release was skipped" '
-		! grep "${pair% *} release (skipped)" report
-	'
-
-	test_expect_success RELEASED,OWN_SEEDS "the zkfsd of release $release has served" '
-		grep -Fx "$(readlink -f "$release_dir/zkfsd")" served
-	'
-done
+test_expect_success RELEASED,OWN_SEEDS 'the zkfsd of the latest release has served' '
+	grep -Fx "$(readlink -f "$release_dir/zkfsd")" served
+'
 
 test_done

@@ -50,20 +50,8 @@ test_expect_success APACHE 'the other members are Apache servers' '
 	stays_in_use_with apache
 '
 
-test_expect_success RELEASED 'the first release refuses one keepalive, and then gets votes' '
-	start_with released &&
-	stop_member 3 && rm -r 3/data/zkfs* && start_member zkfsd 3 &&
-	wait_for 30 "grep \"server 1 .*notification\" 2/log" &&
-	sends_more 3 &&
-	stop_ensemble
+test_expect_success RELEASED 'the other members are of the latest release' '
+	stays_in_use_with released
 '
-
-for name in $(releases_after 0.1.0-first)
-do
-	use_release "$name"
-	test_expect_success RELEASED "the other members are of release $name" '
-		stays_in_use_with released
-	'
-done
 
 test_done

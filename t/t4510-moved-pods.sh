@@ -1,11 +1,9 @@
 #!/bin/sh
 test_description='a server with a new address is ready only when the other voters have found it'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
-. "$srcdir/t/lib/releases.sh"
 
 test_skip_file_without VETH
 test_skip_file_without BRIDGE
-use_release 1.2.0
 
 hub=$TEST_NETNS-hub
 net=10.213.9
@@ -172,15 +170,7 @@ test_expect_success 'a clone with the same zoo.cfg is not called back, even whil
 	stop clone
 '
 
-test_expect_success RELEASED 'a lower voter of release 1.2.0 keeps its connection, and is not waited for' '
-	stop 1 && run 1 "$release_dir/zkfsd" -f && become_ready 1 &&
-	move 3 33 && resolve 2 && become_ready 3 &&
-	test_equal 1 "$(grep -c "server 1 is connected" 3/log)" &&
-	! grep "not a valid notification" 1/log &&
-	stop 1 && resolve 1 && run 1 && become_ready 1
-'
-
-test_expect_success APACHE "a lower voter that runs Apache's server is not waited for either" - <<\EOT
+test_expect_success APACHE "a lower voter that runs Apache's server is not waited for" - <<\EOT
 	lead 2 && stop 1 && mv 1/data 1/own && mkdir 1/data && cp 1/own/myid 1/data &&
 	run 1 java -Xmx256m -XX:TieredStopAtLevel=1 -Dzookeeper.admin.enableServer=false \
 		-cp "${APACHE_CLASSPATH-/usr/share/java/zookeeper.jar}" \

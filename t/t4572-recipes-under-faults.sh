@@ -29,13 +29,11 @@ test_expect_success 'the same holds while a node stops' '
 		mount-stopped+expiry mount-stopped+mount-killed mount-stopped+slow+mount-frozen
 '
 
-use_release 1.1.0
-
-# finds VERDICT FAULT [SED]: in that release's recipes, with the mount option that they ask for.
+# finds VERDICT FAULT [SED]: in the faulty recipes of 1.1.0, with the mount option that they ask for.
 finds () {
 	test_when_finished "unset ONLY_VERDICT" &&
 	export ONLY_VERDICT="$1" &&
-	git -C "$srcdir" show "$release_commit:src/man/zkfs-recipes.7" | sed "${3-}" >page &&
+	git -C "$srcdir" show "$(commit_of 1.1.0):src/man/zkfs-recipes.7" | sed "${3-}" >page &&
 	! in_cluster recipes.py clients --page "$PWD/page" --options ,hard --faults "$2" 2>verdicts &&
 	test_grep "^violated: $1" verdicts
 }

@@ -5,7 +5,6 @@ test_description='no other mount gets a lock during its lease, whichever servers
 . "$srcdir/t/lib/cluster.sh"
 . "$srcdir/t/lib/releases.sh"
 test_with_recent_apache
-use_release 1.0.0
 
 apache="java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData
 	-cp ${APACHE_CLASSPATH-/usr/share/java/zookeeper.jar}
@@ -19,7 +18,7 @@ test_expect_success APACHE 'they hold on Apache ZooKeeper' '
 	in_cluster leases.py "$apache" "$apache" "$apache"
 '
 
-test_expect_success APACHE,RELEASED 'they hold on a mix of both with release 1.0.0' '
+test_expect_success APACHE,RELEASED 'they hold on a mix of both with the latest release' '
 	in_cluster leases.py "zkfsd -f" "$release_dir/zkfsd -f" "$apache"
 '
 

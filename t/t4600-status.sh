@@ -162,13 +162,13 @@ END
 
 for fault in closes stalls truncates
 do
-	test_expect_success "a server that $fault after srvr is not called an older release" '
+	test_expect_success "a server that $fault after srvr is not taken for Apache's" '
 		free_port && mkdir $fault && echo $ret_port >$fault/port &&
 		{ PYTHONPATH=$srcdir/t/lib "$PYTHON" only-srvr.py $ret_port "$(cat 1/port)" $fault & } &&
 		test_when_finished "kill $!" &&
 		wait_for 30 "mode_of $fault | grep ." &&
 		status_at $fault && test_equal 1 $status &&
-		! says "older releases" &&
+		! says Apache &&
 		says "answered srvr, but not" &&
 		test_fails_with "did not report on the ensemble" as_super $fault handover
 	'

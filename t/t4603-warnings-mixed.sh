@@ -1,19 +1,18 @@
 #!/bin/sh
-test_description='warnings in an ensemble with Apache or zkfs 1.0.0'
+test_description='warnings in an ensemble with Apache'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
 test_with_recent_apache
 
-use_release 1.0.0
 differs='Server 2: jute.maxbuffer is 2000000, but server 1 has 1048575.'
 
-# beside KIND: server 3 is of that kind. It leads first, then follows. Server 4 is no member.
-beside () {
+# Server 3 is Apache's. It leads first, then follows. Server 4 is no member.
+test_expect_success APACHE 'zkcli collects the warnings that an Apache leader does not pass on' - <<\EOT
 	make_watched 4 &&
 	sed -i /^server.4/d [123]/zoo.cfg &&
 	echo jute.maxbuffer=2000000 >>2/zoo.cfg &&
-	launch_member "$1" 3 &&
+	launch_member apache 3 &&
 	wait_for 60 "status_at 3 && says \"accepts no writes\"" &&
 	start_member zkfsd 1 2 && serves 3 &&
 	let_lead 3 &&
@@ -23,22 +22,9 @@ beside () {
 	wait_for 30 '"$zkcli" -server "$all" status >out; says "$differs" && grep "^4  *follower  *no " out' &&
 	kill_member 3 &&
 	wait_for_modes 1 2 &&
-	start_member "$1" 3 &&
+	start_member apache 3 &&
 	soon_says 1 "$differs" &&
 	soon_says 1 "warnings are unknown: 3"
-}
-
-test_expect_success APACHE 'zkcli collects the warnings that an Apache leader does not pass on' '
-	beside apache
-'
-
-test_expect_success RELEASED 'it does so under a leader of 1.0.0, too' '
-	beside released
-'
-
-test_expect_success RELEASED 'a follower of 1.0.0 still reads the view' '
-	soon_says 1 "Server 4 is not a member" &&
-	all_say 3 healthy 1 "in sync" "in sync" "in sync"
-'
+EOT
 
 test_done

@@ -4,7 +4,6 @@ test_description='the status warns if maxClientCnxns would keep clients out afte
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
 
-use_release 1.2.0
 warning='If this server fails, the others accept only 8 of them.'
 
 # connect ADDRESS: each member gets 3 more sessions from that address, for this body.
@@ -37,7 +36,7 @@ test_expect_success 'the warning comes and goes with the clients of one address'
 	wait_for 30 'status_at 1 && says healthy && ! says warning'
 EOT
 
-test_expect_success RELEASED 'a member of 1.2.0 reads the view, as a follower and as the leader' - <<\EOT
+test_expect_success RELEASED 'a member of the latest release reads the view, as a follower and as the leader' - <<\EOT
 	stop_member 3 && echo jute.maxbuffer=2000000 >>1/zoo.cfg && start_member released 3 &&
 	stop_member 1 && start_member zkfsd 1 && connect 127.0.0.3 &&
 	for leading in 2 3

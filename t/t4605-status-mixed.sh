@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='the view of an ensemble with enforced logins, with TLS alone, and beside other servers'
+test_description='the view of an ensemble with enforced logins, with TLS alone, and beside Apache'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/status.sh"
@@ -34,10 +34,10 @@ test_expect_success OPENSSL 'with TLS alone it works, also without a quorum' '
 	all_say 1 "not serving" - looking unreachable unreachable
 '
 
-# beside KIND: server 3 is of that kind. It leads first, then follows.
-beside () {
+# Server 3 is Apache's. It leads first, then follows.
+test_expect_success APACHE 'beside Apache, what is not known is unknown' - <<\EOT
 	make_watched 3 &&
-	launch_member "$1" 3 &&
+	launch_member apache 3 &&
 	wait_for 60 "status_at 3 && says \"accepts no writes\"" &&
 	start_member zkfsd 1 2 && serves 3 &&
 	let_lead 3 &&
@@ -48,23 +48,15 @@ beside () {
 	kill_member 3 &&
 	wait_for_modes 1 2 &&
 	test_status 1 "$zkcli" -server "$(address_of 3),$(address_of 1)" status &&
-	start_member "$1" 3 &&
+	start_member apache 3 &&
 	all_say "1 2" healthy 1 "$ok" "$ok" "follower:$ok" &&
-	status_at 1 && grep "^3 .*Apache or older zkfs$" out &&
+	status_at 1 && grep "^3 .*Apache" out &&
 	test_fails_with "cannot take over" as_super 1 handover 3 &&
 	test_fails_with "connect to a member that supports" as_super 3 handover 1 &&
 	hand_over 1 && hand_over 2 && hand_over 1 &&
 	all_say "1 2" healthy 1 "leader:$ok" "follower:$ok" "follower:$ok" &&
 	as_super 3 create /through-3 &&
 	! grep -i "unknown packet\|unexpected quorum packet\|Len error\|frame of more than" 3/log
-}
-
-test_expect_success RELEASED 'beside the first release, what is not known is unknown' '
-	beside released
-'
-
-test_expect_success APACHE 'beside Apache, too' '
-	beside apache
-'
+EOT
 
 test_done

@@ -101,9 +101,7 @@ test_expect_success FUSE 'a mount shows it' '
 	mount_for_now mnt "" "$(address_of 2)" && test_grep "^! $quorum_is_short" mnt/.zkfs/members
 '
 
-use_release 1.2.0
-
-test_expect_success RELEASED 'a follower of 1.2.0 passes it on' '
+test_expect_success RELEASED 'a follower of the latest release passes it on' '
 	stop_member 1 && start_member released 1 && second_line_says 1 "^$quorum_is_short"
 '
 

@@ -99,7 +99,7 @@ test_expect_success 'mistakes are explained' '
 
 test_expect_success APACHE 'so is a server without the extension' '
 	start_apache theirs &&
-	test_fails_with "runs Apache ZooKeeper or an older zkfsd" cli theirs shed 50 &&
+	test_fails_with "runs Apache ZooKeeper" cli theirs shed 50 &&
 	stop_server theirs
 '
 

@@ -66,20 +66,4 @@ test_expect_success 'under an Apache leader, status shows the history of each li
 	test_equal 2 "$(cli status | grep -c "^History of server [12]: .*retention")"
 '
 
-test_expect_success RELEASED 'a released member follows, and reads its log again' '
-	stop_member 3 &&
-	rm -r 3/data/version-2 &&
-	serves 1 && serves 2 &&
-	start_member released 3 &&
-	on 3 &&
-	lines "set /key 1" "set /key 2" | as bob &&
-	kill_member 3 &&
-	start_member released 3 &&
-	test_equal 2 "$(cli get /key)" &&
-	test_fails_with "keeps no history" cli log /key &&
-	on 1 &&
-	as super log /key >out &&
-	test_equal 2 "$(grep -c "as digest:bob$" out)"
-'
-
 test_done

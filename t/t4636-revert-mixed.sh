@@ -6,8 +6,6 @@ test_description='restored sequence counters beside other servers, and under Cli
 test_with_recent_apache
 test_skip_file_without APACHE
 
-use_release 1.0.0
-
 # Apache keeps its last 500 transactions in memory, and those of use_numbers are large.
 export _JAVA_OPTIONS=-Xmx2g
 
@@ -107,20 +105,6 @@ test_expect_success 'under an Apache leader a small counter comes back, and a la
 	test_status 1 cli stat /ids &&
 	cli revert --force /ids "$moment" && next_is /ids 9002 &&
 	revert_version /v2 && test_grep "version 3 is not restored, because the leader" err &&
-	never_a_mismatch
-'
-
-test_expect_success RELEASED 'a server of 1.0.0 applies a raise, but can neither report nor make one' '
-	stop_member 3 && rm -r 3/data/version-2 && serves 1 && serves 2 &&
-	start_member released 3 && on 1 &&
-	moment=$(now) && cli deleteall /ids && on 3 &&
-	test_fails_with "runs zkfs 1.0.0" cli revert /ids "$moment" &&
-	on 1 && cli revert /ids "$moment" &&
-	on 3 && revert_version /v3 --force && version_is /v3 3 && on 1 &&
-	let_lead 3 && next_is /ids 9005 &&
-	revert_version /v4 && test_grep "version 3 is not restored, because the leader" err &&
-	moment=$(now) && cli deleteall /ids &&
-	test_fails_with "older zkfsd" cli revert /ids "$moment" &&
 	never_a_mismatch
 '
 

@@ -6,8 +6,6 @@ test_description='zkcli asks the other members for the history that one lacks'
 . "$srcdir/t/lib/past.sh"
 test_skip_file_without OPENSSL
 
-use_release 1.0.0
-
 on () {
 	server_addr=$(address_of "$@" | paste -sd , -)
 }
@@ -171,13 +169,6 @@ test_expect_success 'two members fill the gaps of each other' '
 	! grep "No server" err &&
 	logs 7654 -R --since "$before" /app &&
 	until_seen "Using the history of $(address_of 4)" prints 4444 get "/zookeeper/at/$inside/app/a"
-'
-
-test_expect_success RELEASED 'a member of 1.0.0 gives its part of a log' '
-	stop_member 4 && rm -r 4/data/zkfs-1 && start_member released 4 &&
-	on 4 && as alice set /app/a 88888888 &&
-	test_fails_with "list all members" cli log /brief &&
-	on 2 4 && until_seen "^$(address_of 4): History" logs 87654 --since "$before" /app/a
 '
 
 test_expect_success 'status shows the history of all members, through any one of them' - <<\EOT

@@ -1,20 +1,19 @@
 #!/bin/sh
-test_description='erase in an ensemble with release 1.0.0 and Apache'
+test_description='erase in an ensemble with Apache'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/past.sh"
-use_release 1.0.0
-test_skip_file_without APACHE,RELEASED,FUSE
+test_skip_file_without APACHE,FUSE
 
 on () {
 	server_addr=$(address_of "$1") && cli sync / >/dev/null
 }
 
-test_expect_success 'an erase through the release follows a rename, and both servers obey it' '
+test_expect_success 'an erase follows a rename, and both zkfsd obey it' '
 	SERVER_JVMFLAGS=-Dzookeeper.$super_digest &&
 	make_ensemble 3 &&
 	echo "$super_digest" | tee -a 1/zoo.cfg >>2/zoo.cfg &&
-	launch_member zkfsd 1 && launch_member released 2 && launch_member apache 3 &&
+	launch_member zkfsd 1 && launch_member zkfsd 2 && launch_member apache 3 &&
 	serves 1 && serves 2 && serves 3 &&
 	on 2 &&
 	mount_for_now a &&
@@ -34,7 +33,7 @@ test_expect_success 'every member can be walked, although the public directory i
 	done
 '
 
-test_expect_success 'the release erases a private name, and no member reveals it' '
+test_expect_success 'a private name is erased, and no member reveals it' '
 	on 1 &&
 	as alice create /private x auth::cdrwa && as alice create /private/name hunter2 &&
 	at=/zookeeper/at/$(now) &&
@@ -44,7 +43,6 @@ test_expect_success 'the release erases a private name, and no member reveals it
 	cli get $record >out && test_equal "" "$(cat out)" &&
 	on 2 &&
 	test_fails_with "was erased" as super get "$at/private/name" &&
-	test_fails_with "nsufficient permission" cli get $record &&
 	on 3 &&
 	test_fails_with "nsufficient permission" cli get $record
 '
@@ -55,13 +53,6 @@ test_expect_success "a member's owner erases without a login, whoever leads" '
 	cli erase /owned &&
 	on 2 &&
 	test_fails_with "was erased" cli get "$at/owned"
-'
-
-test_expect_success 'after an upgrade, the records that the release stored stop no walk' '
-	stop_member 2 &&
-	start_member zkfsd 2 &&
-	serves 1 && on 2 &&
-	cli ls -R /
 '
 
 test_expect_success 'a member with a new disk says that it lacks renames, and the others supply them' '

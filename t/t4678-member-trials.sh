@@ -165,14 +165,10 @@ test_expect_success APACHE "a member is repaired beside Apache's servers" '
 	beside apache && is_repaired_twice 1
 '
 
-for name in 1.0.0 1.1.0
-do
-	use_release $name
-	test_expect_success RELEASED "a member is repaired beside $name, which can open the result" '
-		beside released && is_repaired_twice 1 &&
-		kill_member 1 && start_member released 1 && write_round 1 &&
-		kill_member 1 && start_member zkfsd 1 && all_have_round && ! grep "given up" 1/log
-	'
-done
+test_expect_success RELEASED 'a member is repaired beside the latest release, which can open the result' '
+	beside released && is_repaired_twice 1 &&
+	kill_member 1 && start_member released 1 && write_round 1 &&
+	kill_member 1 && start_member zkfsd 1 && all_have_round && ! grep "given up" 1/log
+'
 
 test_done

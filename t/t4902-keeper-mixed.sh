@@ -1,12 +1,11 @@
 #!/bin/sh
-test_description='the extensions of ClickHouse Keeper beside an Apache server and release 1.0.0'
+test_description='the extensions of ClickHouse Keeper beside Apache servers'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/keeper.sh"
 test_with_recent_apache
 
-use_release 1.0.0
-test_skip_file_without APACHE,RELEASED,KAZOO
+test_skip_file_without APACHE,KAZOO
 
 offers_no_writes () {
 	keeper "$(port_of "$1")" <<-\EOF
@@ -22,7 +21,7 @@ test_expect_success 'both follow the new writes, with equal digests' '
 	observers=4 &&
 	make_ensemble 4 maxSessionTimeout=60000 &&
 	free_port && echo "observerMasterPort=$ret_port" | tee -a 2/zoo.cfg >>4/zoo.cfg &&
-	launch_member apache 1 && launch_member released 2 &&
+	launch_member apache 1 && launch_member apache 2 &&
 	start_member zkfsd 3 && serves 1 && serves 2 &&
 	let_lead 3 &&
 	keeper_model "$(port_of 3)" 1 100 &&
@@ -30,7 +29,7 @@ test_expect_success 'both follow the new writes, with equal digests' '
 	same_trees && never_a_mismatch
 '
 
-test_expect_success 'an observer of the older release offers only the reads' '
+test_expect_success 'an observer behind an Apache server offers only the reads' '
 	offers_no_writes 4 &&
 	stop_member 4 &&
 	members="1 2 3" && hosts=$(address_of $members)
@@ -38,11 +37,11 @@ test_expect_success 'an observer of the older release offers only the reads' '
 
 test_expect_success 'both read those transactions from their own logs' '
 	kill_member 1 && start_member apache 1 &&
-	kill_member 2 && start_member released 2 &&
+	kill_member 2 && start_member apache 2 &&
 	same_trees && never_a_mismatch
 '
 
-test_expect_success 'a connection that was offered the writes ends when another release leads' '
+test_expect_success 'a connection that was offered the writes ends when Apache leads' '
 	let_lead 3 &&
 	test_when_finished "kill -CONT $(cat 3/pid)" &&
 	{
@@ -67,7 +66,7 @@ test_expect_success 'a follower of an Apache leader offers only the reads, and k
 	stop_member 2 &&
 	keeper_model "$(port_of 3)" 2 5 &&
 	stop_member 3 &&
-	start_member released 2 &&
+	start_member apache 2 &&
 	start_member zkfsd 3 &&
 	test_equal 1 "$(leader)" &&
 	offers_no_writes 3 &&

@@ -1,25 +1,21 @@
 #!/bin/sh
-test_description='a large recursive removal never shuts out an Apache server or an older release'
+test_description='a large recursive removal never shuts out an Apache server'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 . "$srcdir/t/lib/keeper.sh"
 
-use_release 1.1.0
-test_skip_file_without APACHE,RELEASED,KAZOO
-use_release 1.0.0
-test_skip_file_without RELEASED
+test_skip_file_without APACHE,KAZOO
 
 replace () {
 	stop_member "$2" && start_member "$1" "$2"
 }
 
-test_expect_success 'release 1.1.0 accepts it, and so does an observer behind a master' '
+test_expect_success 'a follower accepts it, and so does an observer behind a master' '
 	observers=4 &&
 	make_ensemble 4 maxSessionTimeout=60000 &&
 	free_port && echo "observerMasterPort=$ret_port" | tee -a 2/zoo.cfg >>4/zoo.cfg &&
-	use_release 1.1.0 && launch_member released 1 && use_release 1.0.0 &&
-	start_member zkfsd 2 3 && serves 1 &&
-	test_equal 3 "$(leader)" &&
+	start_member zkfsd 1 2 3 &&
+	let_lead 3 &&
 	start_member zkfsd 4 &&
 	drops 4 && drops 1 &&
 	same_trees && never_a_mismatch
@@ -27,25 +23,22 @@ test_expect_success 'release 1.1.0 accepts it, and so does an observer behind a 
 
 for at in 1 4
 do
-	for kind in released apache
-	do
-		test_expect_success "member $at returns as $kind after one, and prevents the next, also while down" '
-			drops 2 && same_trees &&
-			stop_member $at &&
-			drops 2 &&
-			start_member $kind $at &&
-			keeps 2 && same_trees &&
-			stop_member $at &&
-			keeps 2 &&
-			start_member zkfsd $at
-		'
-	done
+	test_expect_success "member $at returns as an Apache server after one, and prevents the next, also while down" '
+		drops 2 && same_trees &&
+		stop_member $at &&
+		drops 2 &&
+		start_member apache $at &&
+		keeps 2 && same_trees &&
+		stop_member $at &&
+		keeps 2 &&
+		start_member zkfsd $at
+	'
 done
 
-test_expect_success 'an older server that follows without being a member prevents it' '
+test_expect_success 'an Apache server that follows without being a member prevents it' '
 	stop_ensemble &&
 	sed -i /^server.4/d [123]/zoo.cfg && sed -i /^observerMasterPort/d ?/zoo.cfg &&
-	start_member zkfsd 1 2 3 && start_member released 4 &&
+	start_member zkfsd 1 2 3 && start_member apache 4 &&
 	keeps 2 &&
 	replace zkfsd 4 &&
 	drops 2
@@ -59,8 +52,7 @@ logs_end_alike () {
 	done
 }
 
-# A member of 1.0.0 that lacked this large transaction would not accept it from its leader.
-test_expect_success 'release 1.0.0 starts from logs that end with one' '
+test_expect_success RELEASED 'the latest release starts from logs that end with one' '
 	drops 2 &&
 	wait_for 30 logs_end_alike &&
 	for at in $members

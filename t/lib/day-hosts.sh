@@ -2,7 +2,7 @@
 # Hosts without systemd for an operator's day (day.sh).
 . "$srcdir/t/lib/hosts.sh"
 . "$srcdir/t/lib/manual.sh"
-. "$srcdir/t/lib/releases.sh"
+. "$srcdir/t/lib/stored.sh"
 . "$srcdir/t/lib/tls.sh"
 test_skip_file_without FUSE,OPENSSL,VETH,BRIDGE,OVERLAY
 

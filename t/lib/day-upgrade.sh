@@ -45,10 +45,8 @@ keeps_mount () {
 	runs_new_server "$1" && all_is_well
 }
 
-use_release 1.2.0
-
-test_expect_success RELEASED_SOURCE,SYSTEMD,INOTIFYWAIT 'no application notices the upgrade of all nodes from 1.2.0' - <<\EOT
-	secure=--secure && start_over 1.2.0 && each_node 'install_folder $node $node' && begin_writing &&
+test_expect_success RELEASED_SOURCE,SYSTEMD,INOTIFYWAIT 'no application notices the upgrade of all nodes from the latest release' - <<\EOT
+	secure=--secure && start_over released && each_node 'install_folder $node $node' && begin_writing &&
 	install_reader zk1 && at zk1 systemctl enable zkfs-backup.timer &&
 	each_node 'use_mount $node && users_of $node >$node.users' &&
 	each_node 'keeps_mount $node "operate Upgrade 1 $node"' &&
@@ -59,22 +57,23 @@ EOT
 
 test_expect_success RELEASED_SOURCE,SYSTEMD,INOTIFYWAIT 'a restart brings the new mount, which reports the next upgrade' - <<\EOT
 	each_node 'at $node "systemctl stop application && umount /bound"' &&
-	! mount_says zk1 version && operate Upgrade 2 && runs_installed_programs zk1 && reader_runs zk1 &&
+	test_equal yes "$(mount_says zk1 restart_pending)" &&
+	operate Upgrade 2 && runs_installed_programs zk1 && reader_runs zk1 &&
 	mount_says zk1 version && ! mount_says zk1 restart_pending &&
 	keeps_mount zk1 'at zk1 "dpkg -i zkfs_*.deb"' &&
 	test_equal yes "$(mount_says zk1 restart_pending)"
 EOT
 
-test_expect_success RELEASED_SOURCE,SYSTEMD,INOTIFYWAIT 'the package obeys policy-rc.d, and a downgrade to 1.2.0 restarts the node' - <<\EOT
+test_expect_success RELEASED_SOURCE,SYSTEMD,INOTIFYWAIT 'the package obeys policy-rc.d, and a downgrade keeps the mount' - <<\EOT
 	server=$(mount_says zk1 replica_pid) &&
 	at zk1 "printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d" &&
 	at zk1 "dpkg -i zkfs_*.deb && rm /usr/sbin/policy-rc.d" &&
 	test_equal "$server" "$(mount_says zk1 replica_pid)" &&
-	at zk1 dpkg -i 1.2.0.deb && runs_installed_programs zk1 && all_is_well
+	keeps_mount zk1 'at zk1 dpkg -i released.deb'
 EOT
 
 test_expect_success RELEASED_SOURCE,SYSTEMD 'a node that runs from its folder keeps its mount too' - <<\EOT
-	secure= && start_over 1.2.0 && each_node 'start_in_place $node' && begin_writing &&
+	secure= && start_over released && each_node 'start_in_place $node' && begin_writing &&
 	session=$(mount_says zk1 session) &&
 	at zk1 "dpkg -i zkfs_*.deb" >said && test_grep "restart pending: the mount at /zk " said &&
 	runs_new_server zk1 && all_is_well &&

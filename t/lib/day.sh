@@ -3,7 +3,7 @@
 # exactly as printed, while a client writes. t0022 runs it with systemd and the package, and t4391
 # without them. They define:
 #	prereq_SYSTEMD
-#	provide HOST [RELEASE]	boot a new host with this release, or with that one
+#	provide HOST [released]	boot a new host with this version, or with the latest release
 #	come_back HOST		what it takes until the node runs after a boot or a crash
 
 . "$srcdir/t/lib/day-start.sh"
@@ -426,20 +426,24 @@ test_expect_success 'a recovery drops a machine that is not replaced' - <<\EOT
 	test_equal 2 "$(admin "zkcli -q config" | grep -c ^server)"
 EOT
 
-# start_over [RELEASE]: new hosts, and the folders of that release's zkfs-init.
-start_over () {
+# new_hosts [released]
+new_hosts () {
 	{ test ! -e writing || stop_writer; } &&
 	nodes="zk1 zk2 zk3" zkcli_options= &&
 	rm -rf ensemble acknowledged && cut_power zk4 &&
-	each_node "provide \$node ${1-}" &&
+	each_node "provide \$node ${1-}"
+}
+
+# start_over [released]: new hosts, and new folders. The zkfs-init of 1.3.0 has no --open.
+start_over () {
+	new_hosts "$@" &&
 	if test $# = 0
 	then
-		access=${secure:---open} && cat "$srcdir/scripts/zkfs-init"
+		cat "$srcdir/scripts/zkfs-init"
 	else
-		access=$secure &&
 		git -C "$srcdir" show "$release_commit:scripts/zkfs-init"
 	fi >init &&
-	sh init $access --target /srv ensemble zk1 zk2 zk3
+	sh init ${secure:-$(grep -o -m 1 -e --open init)} --target /srv ensemble zk1 zk2 zk3
 }
 
 begin_writing () {
@@ -500,18 +504,6 @@ start_in_place () {
 	fi
 }
 
-run_in_place () {
-	start_over 1.0.0 &&
-	each_node 'echo quorumListenOnAllIPs=true >>ensemble/$node/zoo.cfg && start_in_place $node' &&
-	zkcli_options="-server zk1,zk2,zk3" &&
-	if test -n "$secure"
-	then
-		sed "s,/srv/,," ensemble/zk1/client.properties >old.properties &&
-		zkcli_options="-client-configuration ../old.properties -server zk1:2281,zk2:2281,zk3:2281"
-	fi &&
-	begin_writing
-}
-
 runs_installed_programs () {
 	wait_for 60 "mount_says $1 replica_pid" &&
 	at "$1" "pgrep -x '$node_processes' | xargs -I PID readlink /proc/PID/exe" | sort -u >programs &&
@@ -520,82 +512,29 @@ runs_installed_programs () {
 
 . "$srcdir/t/lib/day-upgrade.sh"
 
-use_release 1.1.0
+# install_again HOST: from the administrator's copy of its folder, which has no data.
+install_again () {
+	admin "scp -rp $1 root@$1: && ssh root@$1 zkfs-install $1"
+}
 
-for secure in '' --secure
+for stored in $(releases_since 1.0.0)
 do
-	test_expect_success RELEASED_SOURCE,SYSTEMD "Upgrade from 1.1.0${secure:+ with TLS}, and restart a service that needs /zk" - <<-\EOT
-		start_over 1.1.0 && each_node 'install_folder $node $node' && begin_writing &&
-		install_reader zk1 && at zk1 systemctl enable zkfs-backup.timer &&
-		each_node 'operate Upgrade 1 $node && runs_installed_programs $node && all_is_well' &&
-		reader_runs zk1 && wait_for 30 'at zk1 grep -x 36 /var/lib/zkfs/backup-due' &&
-		operate Upgrade 2 && reader_runs zk1 &&
-		all_is_well
+	test_expect_success "the folders of $stored run in place, and are installed with their data" - <<-\EOT
+		secure= && new_hosts && unpack $stored nodes && mv nodes ensemble &&
+		each_node 'echo quorumListenOnAllIPs=true >>ensemble/$node/zoo.cfg && start_in_place $node' &&
+		zkcli_options="-server zk1,zk2,zk3" && begin_writing &&
+		at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && test ! -e /zk/.zkfs" &&
+		at zk1 "zkServer.sh start /srv/zk1/zoo.cfg && test -e /zk/.zkfs" &&
+		test_fails_with "has already run in /srv/zk1" install_again zk1 &&
+		each_node 'at $node zkfs-install /srv/$node && server_is_confined $node && all_is_well'
 	EOT
 done
 
-use_release 1.0.0
-
-test_expect_success RELEASED_SOURCE 'Upgrade from 1.0.0 without TLS, and grow as zkfs-init says' - <<\EOT
-	secure= && run_in_place &&
-	each_node 'operate "Nodes of 1.0.0" 1 $node && runs_installed_programs $node && all_is_well' &&
-	operate "Renew a certificate" &&
-	zkcli_options= && all_is_well && at zk1 zkcli status &&
-	line=$(admin "zkfs-init --add zk4" | sed -n 's/^Add the line \([^ ]*\) .*/\1/p') &&
-	provide zk4 && install_folder zk4 zk4 &&
-	each_node 'echo "$line" | at $node "cat >>/etc/zkfs/zoo.cfg && zkServer.sh restart"' &&
-	nodes="zk1 zk2 zk3 zk4" && all_is_well
-EOT
-
-test_expect_success RELEASED_SOURCE 'the secure folders of 1.0.0 run in place' - <<\EOT
-	secure=--secure && run_in_place
-EOT
-
-test_expect_success RELEASED_SOURCE,SYSTEMD 'the package restarts a node of 1.0.0, with its mount' - <<\EOT
-	at zk1 "dpkg -i zkfs_*.deb" && runs_installed_programs zk1 && all_is_well
-EOT
-
-test_expect_success RELEASED_SOURCE 'zkServer.sh stops and starts a node of 1.0.0, with its mount' - <<\EOT
-	at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && test ! -e /zk/.zkfs" &&
-	at zk1 "zkServer.sh start /srv/zk1/zoo.cfg && test -e /zk/.zkfs" &&
-	at zk1 zkServer.sh restart /srv/zk1/zoo.cfg &&
-	all_is_well
-EOT
-
-test_expect_success RELEASED_SOURCE 'the nodes of 1.0.0 are installed, and their ensemble can grow' - <<\EOT
-	test_fails_with "has already run in /srv/zk1" admin "scp -rp zk1 root@zk1: && ssh root@zk1 zkfs-install zk1" &&
-	each_node 'operate "Nodes of 1.0.0" 1 $node && server_is_confined $node && all_is_well' &&
-	operate "Renew a certificate" &&
-	zkcli_options= &&
-	at zk1 "zkcli status && zkcli -client-configuration /srv/zk1/client.properties -server zk1:2281 status" &&
-	at zk1 "zkServer.sh stop /srv/zk1/zoo.cfg && zkServer.sh start /srv/zk1/zoo.cfg" &&
-	all_is_well &&
-	provide zk4 &&
-	operate Grow &&
-	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
-	operate Upgrade 2 &&
-	all_is_well
-EOT
-
-test_expect_success RELEASED_SOURCE 'a node of 1.0.0 that was removed is not installed without its data' - <<\EOT
+test_expect_success 'such a node that was removed is not installed without its data' - <<\EOT
 	at zk2 "zkServer.sh stop && zkfs-install --remove" &&
-	test_fails_with "has data in /srv/zk2/data" at zk2 zkfs-install zk2 &&
+	test_fails_with "has data in /srv/zk2/data" install_again zk2 &&
 	at zk2 "zkfs-install /etc/zkfs/removed.*" >out &&
 	test_grep "its data in /srv/zk2/data" out &&
-	all_is_well
-EOT
-
-test_expect_success RELEASED_SOURCE,SYSTEMD 'an installed node survives a downgrade to 1.0.0, an upgrade and a boot' - <<\EOT
-	at zk1 dpkg -i 1.0.0.deb &&
-	test_equal inactive "$(at zk1 systemctl is-active zkfs-backup-due.timer)" &&
-	runs_installed_programs zk1 &&
-	all_is_well &&
-	at zk1 systemctl stop zkfs-node &&
-	at zk1 "set -e; $(example Upgrade | sed 's/^zk1# //; 1a zkfs-install --repair')" &&
-	runs_installed_programs zk1 &&
-	all_is_well &&
-	server_is_confined zk1 &&
-	cut_power zk1 && boot zk1 && come_back zk1 &&
 	all_is_well
 EOT
 

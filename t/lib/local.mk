@@ -20,6 +20,7 @@ EXTRA_DIST += \
 	%D%/day-hosts.sh \
 	%D%/day-services.sh \
 	%D%/day-start.sh \
+	%D%/day-upgrade.sh \
 	%D%/day.sh \
 	%D%/edits.py \
 	%D%/ensemble-load.py \
@@ -65,6 +66,7 @@ EXTRA_DIST += \
 	%D%/sim.sh \
 	%D%/status.py \
 	%D%/status.sh \
+	%D%/stored.py %D%/stored.sh \
 	%D%/takeover.sh \
 	%D%/test-lib.sh \
 	%D%/tls.sh \

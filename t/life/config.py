@@ -32,7 +32,7 @@ def draw_features(dice):
 
 
 def has_only_tls(server):
-    """Older leaders add no server without a port in its line, so that port takes TLS, too."""
+    """Apache's leaders add no server without a port in its line, so that port takes TLS, too."""
     features = server.features
     return "TLS lines" in features or ("TLS" in features and "reconfig" not in features)
 

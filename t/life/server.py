@@ -32,11 +32,11 @@ def zkfsd_at(name, path):
     return Program(name, (path, "-f"), path)
 
 
-def read_releases():
+def latest_release():
     source = Path(os.environ["srcdir"])
-    rows = re.findall(r"^(\d\S*)\s+(\S+)", (source / "scripts/releases").read_text(), re.M)
-    return {name: zkfsd_at(name, source / "build/released" / commit / "zkfsd")
-            for name, commit in rows}
+    name, commit = re.findall(r"^(\d\S*)\s+(\S+)", (source / "scripts/releases").read_text(),
+                              re.M)[-1]
+    return zkfsd_at(name, source / "build/released" / commit / "zkfsd")
 
 
 def apache_server():
@@ -48,9 +48,7 @@ def apache_server():
 
 
 ZKFSD = zkfsd_at("zkfsd", Path(os.environ["builddir"], "zkfsd"))
-RELEASES = read_releases()
-FIRST_RELEASE, SECOND_RELEASE = RELEASES["0.1.0-first"], RELEASES["0.1.0"]
-LATEST_RELEASE = list(RELEASES.values())[-1]
+LATEST_RELEASE = latest_release()
 APACHE = apache_server()
 
 
@@ -182,8 +180,6 @@ class Server:
         """Does not wait until it serves."""
         if program == ZKFSD:
             self.check()
-        elif program in (FIRST_RELEASE, SECOND_RELEASE) and self.program == ZKFSD:
-            self.run("--downgrade", self.cfg)
         self.tell(f"{self} starts {program.name}")
         name, *arguments = program.command
         flags = config.jvm_flags(self.features) if program == APACHE else []

@@ -1,16 +1,6 @@
-"""First starts, and changes between this zkfsd, the released ones, and Apache's server."""
-from ..server import APACHE, FIRST_RELEASE, LATEST_RELEASE, REFUSED, SECOND_RELEASE, ZKFSD
+"""First starts, and changes between this zkfsd, the latest release, and Apache's server."""
+from ..server import APACHE, LATEST_RELEASE, REFUSED, ZKFSD
 from .step import BEGINNINGS, step
-
-
-def is_plain(life):
-    """The first release has no TLS, SASL or reconfig."""
-    return "plain" in life.features
-
-
-def suits_releases(life):
-    """No release can read a server line with a TLS port."""
-    return "TLS lines" not in life.features
 
 
 def suits_apache(life):
@@ -36,19 +26,7 @@ def start_an_ensemble(life, dice):
     begin(life, dice, dice.choice([3, 3, 3, 3, 5]))
 
 
-@step(5, when=is_plain, needs=FIRST_RELEASE, among=BEGINNINGS)
-def upgrade_from_the_first_release(life, dice):
-    begin(life, dice, dice.choice([1, 3, 3]), FIRST_RELEASE)
-    change_program(life, dice, ZKFSD)
-
-
-@step(3, when=suits_releases, needs=SECOND_RELEASE, among=BEGINNINGS)
-def upgrade_from_the_second_release(life, dice):
-    begin(life, dice, dice.choice([1, 3, 3]), SECOND_RELEASE)
-    change_program(life, dice, ZKFSD)
-
-
-@step(4, when=suits_releases, needs=LATEST_RELEASE, among=BEGINNINGS)
+@step(7, needs=LATEST_RELEASE, among=BEGINNINGS)
 def upgrade_from_the_latest_release(life, dice):
     begin(life, dice, dice.choice([1, 3, 3]), LATEST_RELEASE)
     change_program(life, dice, ZKFSD)
@@ -74,25 +52,11 @@ def change_program(life, dice, program):
         life.clients.see_progress()
 
 
-def downgrade_and_upgrade(life, dice, release):
-    change_program(life, dice, release)
+@step(2, needs=LATEST_RELEASE)
+def downgrade_to_the_latest_release(life, dice):
+    change_program(life, dice, LATEST_RELEASE)
     life.check()
     change_program(life, dice, ZKFSD)
-
-
-@step(2, when=is_plain, needs=FIRST_RELEASE)
-def downgrade_to_the_first_release(life, dice):
-    downgrade_and_upgrade(life, dice, FIRST_RELEASE)
-
-
-@step(1, when=suits_releases, needs=SECOND_RELEASE)
-def downgrade_to_the_second_release(life, dice):
-    downgrade_and_upgrade(life, dice, SECOND_RELEASE)
-
-
-@step(1, when=suits_releases, needs=LATEST_RELEASE)
-def downgrade_to_the_latest_release(life, dice):
-    downgrade_and_upgrade(life, dice, LATEST_RELEASE)
 
 
 @step(0.25, when=suits_apache, needs=APACHE)
