@@ -29,12 +29,13 @@ is_whole () {
 	! grep -E ' (ERROR|FATAL) |is a copy|discarded' "$1/log"
 }
 
-# ensemble_is_whole: its members start together, and all of them have the tree and accept writes.
+# ensemble_is_whole: its members start together, and all of them have the tree. The probe
+# asks the leader, which checks a quota against the writes that it has applied itself.
 ensemble_is_whole () {
-	members='1 2 3' && hosts=$(address_of $members) &&
+	members='1 2 3' &&
 	start_member zkfsd 1 2 3 &&
 	serves_tree 1 ensemble && serves_tree 2 ensemble && serves_tree 3 ensemble &&
-	stored 1 probe /logged expected/ensemble.session &&
+	stored "$(leader)" probe /logged expected/ensemble.session &&
 	never_a_mismatch
 }
 

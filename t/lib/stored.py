@@ -190,7 +190,8 @@ def probe(port, root, file):
         assert name == root + b"/queue/n-0000000003", name
         if zk.has(root + b"/limited"):
             zk.do(*raw.create(root + b"/limited/second"))
-            assert zk.code_of(raw.create(root + b"/limited/third")) == QUOTA_EXCEEDED
+            code = zk.code_of(raw.create(root + b"/limited/third"))
+            assert code == QUOTA_EXCEEDED, f"a create beyond the quota has the result {code}"
         zk.do(*raw.delete(root + b"/lasting/child"))
         expires_when_empty(zk, root + b"/brief")
         assert zk.has(root + b"/lasting"), "a znode has expired before its TTL"
