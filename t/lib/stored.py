@@ -193,6 +193,8 @@ def probe(port, root, file):
             code = zk.code_of(raw.create(root + b"/limited/third"))
             assert code == QUOTA_EXCEEDED, f"a create beyond the quota has the result {code}"
         zk.do(*raw.delete(root + b"/lasting/child"))
+        if stat_in(zk.do(*raw.read(raw.EXISTS, root + b"/brief"))).mtime > time.time() * 1000:
+            zk.do(*raw.set_data(root + b"/brief", b""))     # This clock is behind the archive's.
         expires_when_empty(zk, root + b"/brief")
         assert zk.has(root + b"/lasting"), "a znode has expired before its TTL"
         expires_when_empty(zk, root + b"/container")

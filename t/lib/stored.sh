@@ -23,7 +23,8 @@ test_in_own_network () {
 
 # unpack_copy RELEASE NAME...: replaces these directories with those of the archive.
 unpack_copy () {
-	unpack_archive=$srcdir/t/stored/$1.tar.xz &&
+	unpack_archive=$TEST_STATE/$1.tar &&
+	{ test -s "$unpack_archive" || xz -d <"$srcdir/t/stored/$1.tar.xz" >"$unpack_archive"; } &&
 	shift &&
 	rm -rf "$@" &&
 	tar -x --no-same-owner -f "$unpack_archive" "$@" &&
