@@ -52,7 +52,7 @@ test_expect_success APACHE 'beside Apache, what is not known is unknown' - <<\EO
 	all_say "1 2" healthy 1 "$ok" "$ok" "follower:$ok" &&
 	status_at 1 && grep "^3 .*Apache" out &&
 	test_fails_with "cannot take over" as_super 1 handover 3 &&
-	test_fails_with "connect to a member that supports" as_super 3 handover 1 &&
+	test_fails_with "connect to a member that" as_super 3 handover 1 &&
 	hand_over 1 && hand_over 2 && hand_over 1 &&
 	all_say "1 2" healthy 1 "leader:$ok" "follower:$ok" "follower:$ok" &&
 	as_super 3 create /through-3 &&
