@@ -38,7 +38,7 @@ test_expect_success 'zkcli goes from Apache to a member with history' '
 	zxid=$(cli stat /key | sed -n "s/^cZxid = //p") &&
 	wait_for 30 "cli get /zookeeper/at/$zxid/key >out 2>err && grep \"Using the history\" err" &&
 	test_grep hunter2 out &&
-	wait_for 30 "cli log /key >out 2>err && grep Apache err" &&
+	wait_for 30 "cli log /key >out 2>err && grep \"keeps no history\" err" &&
 	test_equal 2 "$(grep -c /key out)"
 '
 
