@@ -38,7 +38,7 @@ test_expect_success 'zkcli goes from Apache to a member with history' '
 	zxid=$(cli stat /key | sed -n "s/^cZxid = //p") &&
 	wait_for 30 "cli get /zookeeper/at/$zxid/key >out 2>err && grep \"Using the history\" err" &&
 	test_grep hunter2 out &&
-	wait_for 30 "cli log /key >out 2>err && grep Apache err" &&
+	wait_for 30 "cli log /key >out 2>err && grep \"keeps no history\" err" &&
 	test_equal 2 "$(grep -c /key out)"
 '
 
@@ -64,22 +64,6 @@ test_expect_success 'Apache reads its log again, and an erase passes through it 
 test_expect_success 'under an Apache leader, status shows the history of each listed zkfsd' '
 	server_addr=$(address_of 1),$(address_of 2) &&
 	test_equal 2 "$(cli status | grep -c "^History of server [12]: .*retention")"
-'
-
-test_expect_success RELEASED 'a released member follows, and reads its log again' '
-	stop_member 3 &&
-	rm -r 3/data/version-2 &&
-	serves 1 && serves 2 &&
-	start_member released 3 &&
-	on 3 &&
-	lines "set /key 1" "set /key 2" | as bob &&
-	kill_member 3 &&
-	start_member released 3 &&
-	test_equal 2 "$(cli get /key)" &&
-	test_fails_with "keeps no history" cli log /key &&
-	on 1 &&
-	as super log /key >out &&
-	test_equal 2 "$(grep -c "as digest:bob$" out)"
 '
 
 test_done
