@@ -115,4 +115,10 @@ test_expect_success STRACE 'a wait needs no subreaper' '
 	test_equal 1 "$(grep -c PR_SET_CHILD_SUBREAPER trace)"
 '
 
+test_expect_success STRACE 'lock refuses a mount that lacks the ioctl of 1.3.0, before it runs the command' '
+	test_fails_with "the mount is older than 1.3.0; restart it" env ASAN_OPTIONS=detect_leaks=0 \
+		strace -f -o trace -e trace=ioctl -e inject=ioctl:error=ENOTTY zkrun lock m1/old touch started &&
+	test ! -e started
+'
+
 test_done

@@ -64,6 +64,18 @@ test_expect_success APACHE "zkcli finds a member of Apache's that is too old" - 
 	stop_member 2 && start_member zkfsd 2
 EOT
 
+# The second line is invalid, so that no reconfig takes effect.
+test_expect_success 'zkcli warns of a member whose version it cannot ask' - <<\EOT
+	asks_in_vain () {
+		test_fails_with "the version of server.$1 is unknown" \
+			cli reconfig -add "$(line 1 $plain $secure),8=no address"
+	} &&
+	stop_member 2 && asks_in_vain 2 && start_member zkfsd 2 &&
+	cli reconfig -add "7=elsewhere.invalid:1:2:observer;$(address_of 3)" && asks_in_vain 7 &&
+	cli reconfig -add "7=0.0.0.0:1:2:observer;0.0.0.0:$(cat 3/port)" && asks_in_vain 7 &&
+	cli reconfig -remove 7
+EOT
+
 test_expect_success 'a reconfig opens a TLS port, where certificates are identities' - <<\EOT
 	give 1 $plain $secure &&
 	"$builddir/zkcli" -q -client-configuration client.properties -server localhost:$secure whoami >out &&

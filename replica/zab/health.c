@@ -116,7 +116,7 @@ static void advise_on_members(const struct zab *zab, struct ensemble_view *view)
 				(long long)view->members[i].sid);
 }
 
-/* Such a member is still in sync while an older release leads. */
+/* Such a member is still in sync while the previous release leads. */
 static void advise_on_releases(struct ensemble_view *view)
 {
 	for (size_t i = 0; i < ensemble_row_count(view); i++) {
