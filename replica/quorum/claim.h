@@ -27,7 +27,8 @@ enum claim_part {
  *	voter sets (quorum/voter_set.h) | the end of the voter sets | ustring version |
  *	long process ID
  *
- * A later release may append fields.
+ * A later release may append fields. It must send a new standing or part in such a field, with a
+ * known one in the old place, because an unknown value makes the claim unsupported.
  */
 struct claim {
 	enum zab_standing standing;

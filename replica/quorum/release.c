@@ -24,5 +24,5 @@ bool release_is_unsupported(struct bytes version)
 struct bytes release_name_of_refused(struct bytes version)
 {
 	return release_is_unsupported(version) ? version
-					       : bytes_of_text(PREFIX "of an unknown release");
+					       : bytes_of_text(PREFIX "(version unknown)");
 }

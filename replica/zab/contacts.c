@@ -127,6 +127,15 @@ bool contacts_is_unsupported(const struct zab *zab, int64_t sid)
 	return release_is_unsupported(bytes_of_text(contacts_get(zab, sid)->version));
 }
 
+/* 1.3.0 reports 0.1.0 in words that don't tell it from Apache's server. */
+void contacts_note_reported_version(struct contact *contact, const char *version)
+{
+	if (!release_is_unsupported(bytes_of_text(contact->version)) ||
+	    release_is_supported(bytes_of_text(version)))
+		ensemble_set_text(contact->version, sizeof(contact->version),
+				  bytes_of_text(version));
+}
+
 static void note_unsupported(struct zab *zab, struct contact *contact,
 			     const struct notification *notification, struct bytes version)
 {

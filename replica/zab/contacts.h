@@ -73,6 +73,8 @@ void contacts_note_notification(struct zab *zab, int64_t sid, struct bytes bytes
 void contacts_note_reach(struct zab *zab, int64_t sid, enum election_reach reach);
 /* Whether it last ran a release that is kept out (quorum/release.h). */
 bool contacts_is_unsupported(const struct zab *zab, int64_t sid);
+/* Take a version that another server reports. An unsupported one gives way only to a supported. */
+void contacts_note_reported_version(struct contact *contact, const char *version);
 /* Whether any member has refused this server as a clone. */
 bool contacts_is_refused(const struct zab *zab);
 /* Whether its last notification is recent enough to say what it does now. */

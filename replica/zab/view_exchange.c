@@ -1,7 +1,5 @@
 #include "replica/zab/view_exchange.h"
 
-#include <string.h>
-
 #include "replica/zab/action.h"
 #include "replica/zab/contacts.h"
 #include "replica/zab/lead.h"
@@ -100,7 +98,7 @@ static void remember(struct zab *zab, const struct ensemble_member *member)
 	contact->voted_ms = CONTACT_NEVER;
 	contact->heard_ms = heard_ms;
 	contact->zxid = member->zxid;
-	memcpy(contact->version, member->version, sizeof(contact->version));
+	contacts_note_reported_version(contact, member->version);
 }
 
 void view_lose_leader(struct zab *zab)
@@ -208,7 +206,7 @@ static void take_report(struct zab *zab, const struct ensemble_member *member)
 	contact->voted_ms = CONTACT_NEVER;
 	if (member->contact_ms != ENSEMBLE_NOT_KNOWN)
 		contact->heard_ms = zab->now_ms - member->contact_ms;
-	memcpy(contact->version, member->version, sizeof(contact->version));
+	contacts_note_reported_version(contact, member->version);
 }
 
 void view_take_from_learner(struct zab *zab, const struct learner *learner, struct bytes data)

@@ -16,7 +16,8 @@ static void check_claim(struct bytes bytes)
 		return;
 	buf_init(&buf, NOTIFICATION_SIZE_MAX);
 	claim_write(&buf, &claim);
-	ASSERT(!buf.error && buf.size <= bytes_size(bytes));
+	/* The readers of the identity and the voter sets, which disks share, allow a short end. */
+	ASSERT(!buf.error && buf.size <= bytes_size(bytes) + IDENTITY_SIZE + VOTER_SET_SIZE);
 	ASSERT(claim_read(buf_bytes(&buf), &again) == CLAIM_VALID);
 	ASSERT(again.standing == claim.standing && again.logged == claim.logged);
 	ASSERT(bytes_size(again.version) == bytes_size(claim.version));

@@ -1,6 +1,7 @@
 #include "t/fuzz/fuzz.h"
 
 #include "replica/quorum/packet.h"
+#include "replica/quorum/release.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 
@@ -33,9 +34,26 @@ static void check_leader_info(struct buf *buf, struct bytes data)
 	buf_reset(buf);
 }
 
+/* An extension is written whole, even if it came incomplete. */
+static void check_learner_info(struct buf *buf, struct bytes data)
+{
+	enum { APACHE_SIZE = 20 };
+	struct zab_learner_info info, again;
+
+	if (zab_learner_info_read(data, &info) < 0 || data.size < APACHE_SIZE)
+		return;
+	zab_learner_info_write(buf, &info);
+	ASSERT(zab_learner_info_read(buf_bytes(buf), &again) == 0);
+	ASSERT(bytes_equal(again.version, info.version));
+	ASSERT(again.process_id == info.process_id && again.trunc_floor == info.trunc_floor);
+	ASSERT(bytes_size(info.version) == 0 ||
+	       release_is_supported(info.version) != release_is_unsupported(info.version));
+	buf_truncate(buf, APACHE_SIZE);
+	check_written(buf, data);
+}
+
 static void check_data(struct buf *buf, struct bytes data)
 {
-	struct zab_learner_info info;
 	struct zab_heartbeat heartbeat;
 	struct zab_session session;
 	struct zab_request request;
@@ -43,10 +61,7 @@ static void check_data(struct buf *buf, struct bytes data)
 	bool valid;
 
 	check_leader_info(buf, data);
-	if (zab_learner_info_read(data, &info) == 0 && data.size >= 20) {
-		zab_learner_info_write(buf, &info);
-		check_written(buf, data);
-	}
+	check_learner_info(buf, data);
 	if (zab_heartbeat_read(data, &heartbeat) == 0 && bytes_size(data) >= ZAB_HEARTBEAT_SIZE &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 3] <= 1 &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 2] <= 1 &&

@@ -85,9 +85,9 @@ static void an_unreadable_claim_does_not_pass_for_none(void **state)
 	buf_init(&buf, 4096);
 	claim_write(&buf, &claim);
 	for (size_t size = sizeof(int32_t); size < buf.size; size++)
-		assert_is_unsupported(bytes_of(buf.data, size), "zkfs of an unknown release");
+		assert_is_unsupported(bytes_of(buf.data, size), "zkfs (version unknown)");
 	buf.data[7] = STANDING_COUNT;
-	assert_is_unsupported(buf_bytes(&buf), "zkfs of an unknown release");
+	assert_is_unsupported(buf_bytes(&buf), "zkfs (version unknown)");
 	buf.data[7] = ZAB_COPY;
 	buf_append_text(&buf, "a field of a later release");
 	assert_int_equal(claim_read(buf_bytes(&buf), &claim), CLAIM_VALID);

@@ -1,6 +1,7 @@
 /* The core refuses peers of an unsupported release, whatever they send (quorum/release.h). */
 #include "replica/quorum/claim.h"
 #include "replica/quorum/notification.h"
+#include "replica/zab/contacts.h"
 #include "t/unit/zab/zab-peers.h"
 
 #define OLD "zkfs 1.2.0-70270c1"
@@ -53,7 +54,7 @@ static void a_leader_drops_a_learner_whose_vote_was_unsupported(void **state)
 	vote_as(3, "");
 	connect_as(3, "");
 	assert_int_equal(take_sent(3, ZAB_LEADERINFO), 0);
-	assert_true(take_log("server 3 runs zkfs of an unknown release. Upgrade"));
+	assert_true(take_log("server 3 runs zkfs (version unknown). Upgrade"));
 }
 
 static void old_servers_get_no_answer_and_are_logged_once(void **state)
@@ -125,6 +126,34 @@ static void a_follower_leaves_an_old_server_that_was_appointed(void **state)
 	assert_int_equal(status().state, ZAB_LOOKING);
 }
 
+static void tell_version(int64_t sid, const char *version)
+{
+	struct ensemble_view view;
+	struct ensemble_member *member;
+	struct buf data;
+
+	ensemble_view_init(&view);
+	member = ensemble_add(&view, sid);
+	member->contact_ms = 0;
+	ensemble_set_text(member->version, sizeof(member->version), bytes_of_text(version));
+	buf_init(&data, SIZE_MAX);
+	ensemble_view_write(&data, &view);
+	ensemble_view_release(&view);
+	tell_data(2, ZAB_VIEW, 0, &data);
+}
+
+/* An observer master would then admit it. The first text is what 1.3.0 calls 0.1.0. */
+static void only_a_supported_version_in_a_view_clears_an_old_server(void **state)
+{
+	configure(THREE NONVOTER(4));
+	follow(2);
+	vote_as(4, "");
+	tell_version(4, "older zkfs");
+	assert_true(contacts_is_unsupported(rig.zab, 4));
+	tell_version(4, PEER_VERSION);
+	assert_false(contacts_is_unsupported(rig.zab, 4));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -135,6 +164,7 @@ int main(void)
 		peers_test(a_vote_for_an_old_server_is_not_adopted),
 		peers_test(the_configuration_of_an_old_server_is_ignored),
 		peers_test(a_follower_leaves_an_old_server_that_was_appointed),
+		peers_test(only_a_supported_version_in_a_view_clears_an_old_server),
 	};
 
 	return cmocka_run_group_tests_name("zab-old-peers", tests, NULL, NULL);
