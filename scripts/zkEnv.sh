@@ -75,7 +75,7 @@ zoo_find_config () {
 
 # value_of KEY: what the configuration says.
 value_of () {
-	PATH=$here:$PATH zkfsd --get "$1" -- "$config"
+	PATH=$here:$PATH "${ZKFSD:-zkfsd}" --get "$1" -- "$config"
 }
 
 # What Apache's script does: a log beside the configuration's folder. Elsewhere the server chooses.

@@ -67,13 +67,15 @@ find_pid_file () {
 	pid_file=${ZOOPIDFILE-}
 	test -z "$pid_file" || { mkdir -p "$(dirname "$pid_file")"; return; }
 	test -r "$config" || { echo "$config: can't be read" >&2; exit 1; }
-	data=$(value_of dataDir)
+	data=$(value_of dataDir) || exit 1
 	pid_file=${data:-.}/zookeeper_server.pid
 }
 
 # With runAs, the server's user can write the pid file, but must not make root signal another process.
 is_pid_foreign () {
-	test -r "$config" && test -n "$(value_of runAs)" && owner=$(stat -c %u "$pid_file") &&
+	test -r "$config" || return 1
+	run_as=$(value_of runAs) || exit 1
+	test -n "$run_as" && owner=$(stat -c %u "$pid_file") &&
 		test "$owner" != 0 && test -e "/proc/$pid" &&
 		! grep -qs "^Uid:[[:blank:]]*${owner}[[:blank:]]" "/proc/$pid/status"
 }
@@ -95,7 +97,7 @@ running_pid () {
 # A user who can't see that lock asks the port.
 server_runs () {
 	test -r "$config" || return 1
-	data=$(value_of dataDir)
+	data=$(value_of dataDir) || exit 1
 	if test -d "$data/zkfs-1" && test -r "$data/zkfs-1"
 	then
 		flock -n -s -E 75 "$data/zkfs-1" true

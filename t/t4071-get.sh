@@ -52,7 +52,7 @@ test_expect_success 'every command names the cause for UTF-16 that is unmarked o
 		do
 			test_fails_with 'save it as UTF-8' zkfsd $options $file || return 1
 		done &&
-		zkServer.sh stop "$PWD/$file" 2>&1 | grep 'save it as UTF-8' || return 1
+		test_fails_with 'save it as UTF-8' zkServer.sh stop "$PWD/$file" || return 1
 	done
 EOT
 
@@ -79,6 +79,13 @@ EOT
 test_expect_success 'zkServer.sh and zkServer-initialize.sh read every form' - <<\EOT
 	each_form 'zkServer-initialize.sh --configfile "$form" && test -e data/initialize &&
 		zkServer.sh stop "$form" | grep "file data/zookeeper_server.pid"'
+EOT
+
+test_expect_success 'zkServer.sh asks the program in ZKFSD, and fails if it gets no answer' - <<\EOT
+	mkdir old && cp "$srcdir/scripts/zkServer.sh" "$srcdir/scripts/zkEnv.sh" old &&
+	ln -s /bin/false old/zkfsd &&
+	test_status 1 old/zkServer.sh stop forms/crlf &&
+	ZKFSD=$builddir/zkfsd old/zkServer.sh stop forms/crlf | grep "file data/zookeeper_server.pid"
 EOT
 
 test_expect_success 'zkfs-backup reads every form' - <<\EOT
