@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <sqlite3.h>
+#include <string.h>
 
 #include "src/base/mem.h"
 
@@ -18,6 +19,8 @@ int json_member_read(struct bytes text, const char *name, char **ret_value)
 
 	if (bytes_size(text) == 0)
 		return -ENOENT;
+	if (memchr(text.data, '\0', bytes_size(text))) /* SQLite would stop there. */
+		return -EBADMSG;
 	if (sqlite3_open(":memory:", &db) == SQLITE_OK &&
 	    sqlite3_prepare_v2(db, sql, -1, &query, NULL) == SQLITE_OK &&
 	    sqlite3_bind_text(query, 1, text.data, text.size, SQLITE_STATIC) == SQLITE_OK &&

@@ -38,7 +38,7 @@ enum target_age {
  *
  *	ENODEV     the path does not lead to a zkfs mount
  *	ETIMEDOUT  the mount has no server
- *	ENODATA    the mount is of a release without zkrun
+ *	ENODATA    the mount is too old
  */
 int target_find(const char *path, enum target_age age, struct changes *changes,
 		struct target *ret_target);

@@ -395,6 +395,9 @@ static void expect_refused(const char *body, const char *beginning)
 
 static void a_percentage_is_read_from_any_json(void **state)
 {
+	char *member;
+
+	assert_int_equal(json_member_read(bytes_of("{\"a\":1}\0x", 9), "a", &member), -EBADMSG);
 	expect_percentage("{\"percentage\":0}", 0);
 	expect_percentage(" {\r\n\t\"percentage\" : 100 }\n", 100);
 	expect_percentage("{\"percentage\": \"25\"}", 25);
