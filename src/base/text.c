@@ -1,53 +1,43 @@
 #include "src/base/text.h"
 
+#include <errno.h>
 #include <iconv.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/utf8.h"
 
+/* Append the input as UTF-8, up to its first fault. Return 0, -EILSEQ or -ENOTSUP. */
+static int convert(struct buf *text, const char *encoding, struct bytes input)
+{
+	iconv_t converter = iconv_open("UTF-8", encoding);
+	size_t in_left = bytes_size(input), out_left = 2 * in_left;
+	char *in = (char *)input.data, *decoded, *out;
+
+	if (converter == (iconv_t)-1) /* NOLINT(performance-no-int-to-ptr) */
+		return -ENOTSUP;
+	decoded = out = mem_alloc(out_left);
+	(void)iconv(converter, &in, &in_left, &out, &out_left); /* in_left tells. */
+	(void)iconv_close(converter);
+	buf_append(text, decoded, (size_t)(out - decoded));
+	free(decoded);
+	return in_left > 0 ? -EILSEQ : 0;
+}
+
 void text_append_utf8(struct buf *text, uint32_t c)
 {
-	uint8_t bytes[4];
-	size_t size;
-
-	if (c < 0x80) {
-		bytes[0] = (uint8_t)c;
-		size = 1;
-	} else if (c < 0x800) {
-		bytes[0] = (uint8_t)(0xc0 | c >> 6);
-		bytes[1] = (uint8_t)(0x80 | (c & 0x3f));
-		size = 2;
-	} else if (c < 0x10000) {
-		bytes[0] = (uint8_t)(0xe0 | c >> 12);
-		bytes[1] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-		bytes[2] = (uint8_t)(0x80 | (c & 0x3f));
-		size = 3;
-	} else {
-		bytes[0] = (uint8_t)(0xf0 | c >> 18);
-		bytes[1] = (uint8_t)(0x80 | (c >> 12 & 0x3f));
-		bytes[2] = (uint8_t)(0x80 | (c >> 6 & 0x3f));
-		bytes[3] = (uint8_t)(0x80 | (c & 0x3f));
-		size = 4;
-	}
-	buf_append(text, bytes, size);
+	ASSERT(convert(text, "WCHAR_T", bytes_of(&c, sizeof(c))) == 0); /* It is built in. */
 }
 
 static const char *decode_utf16(struct buf *text, struct bytes file)
 {
-	iconv_t converter = iconv_open("UTF-8", "UTF-16");
-	size_t in_left = bytes_size(file), out_left = 2 * in_left;
-	char *in = (char *)file.data, *decoded, *out;
+	int error = convert(text, "UTF-16", file);
 
-	if (converter == (iconv_t)-1) /* NOLINT(performance-no-int-to-ptr) */
+	if (error == -ENOTSUP)
 		return "the file is UTF-16, and iconv(3) can't convert it: save it as UTF-8";
-	decoded = out = mem_alloc(out_left);
-	(void)iconv(converter, &in, &in_left, &out, &out_left); /* It stops at a fault. */
-	(void)iconv_close(converter);
-	buf_append(text, decoded, (size_t)(out - decoded));
-	free(decoded);
-	return in_left > 0 ? "the file begins as UTF-16, but is damaged: save it as UTF-8" : NULL;
+	return error ? "the file begins as UTF-16, but is damaged: save it as UTF-8" : NULL;
 }
 
 struct text_fault text_decode(struct buf *text, const char *data, size_t size)

@@ -20,7 +20,7 @@ struct text_fault {
 /* Fills an empty buffer with the text in UTF-8, without the mark. Zero bytes are a fault. */
 [[nodiscard]] struct text_fault text_decode(struct buf *text, const char *data, size_t size);
 
-/* Appends one character. c is at most 0x10ffff. */
+/* Appends one character. c is at most 0x10ffff, and no surrogate. */
 void text_append_utf8(struct buf *text, uint32_t c);
 
 /* Appends the inside of a JSON string. Invalid UTF-8 is repaired (utf8.h). */

@@ -7,11 +7,6 @@
 #include <string.h>
 #include <uv.h>
 
-static void format_v4(const uint8_t at[4], char text[ADDRESS_TEXT_SIZE])
-{
-	(void)snprintf(text, ADDRESS_TEXT_SIZE, "%u.%u.%u.%u", at[0], at[1], at[2], at[3]);
-}
-
 /* Eight groups, none left out (Inet6Address.numericToTextFormat). */
 static void format_v6(const uint8_t at[16], char text[ADDRESS_TEXT_SIZE])
 {
@@ -30,9 +25,9 @@ void address_host(const struct sockaddr *address, char ret_text[ADDRESS_TEXT_SIZ
 
 	ret_text[0] = '\0';
 	if (address->sa_family == AF_INET)
-		format_v4((const uint8_t *)&v4->sin_addr, ret_text);
+		(void)inet_ntop(AF_INET, &v4->sin_addr, ret_text, ADDRESS_TEXT_SIZE); /* it fits */
 	else if (address->sa_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr))
-		format_v4(v6->sin6_addr.s6_addr + 12, ret_text);
+		(void)inet_ntop(AF_INET, v6->sin6_addr.s6_addr + 12, ret_text, ADDRESS_TEXT_SIZE);
 	else if (address->sa_family == AF_INET6)
 		format_v6(v6->sin6_addr.s6_addr, ret_text);
 }

@@ -7,26 +7,8 @@
 #include "src/base/mem.h"
 #include "src/base/mistyped.h"
 #include "src/base/number.h"
+#include "src/base/text.h"
 #include "src/zk/path.h"
-
-static bool is_space(char byte)
-{
-	return byte == ' ' || byte == '\t' || byte == '\n';
-}
-
-static struct bytes trim(struct bytes text)
-{
-	const char *at = text.data;
-	size_t size = bytes_size(text);
-
-	while (size > 0 && is_space(at[0])) {
-		at++;
-		size--;
-	}
-	while (size > 0 && is_space(at[size - 1]))
-		size--;
-	return bytes_of(at, size);
-}
 
 /* 1 to 65535 in decimal digits and nothing else; 0 if it is not. */
 static uint16_t parse_port(struct bytes text)
@@ -121,7 +103,8 @@ static const char *parse_list(struct zk_servers *servers, struct bytes list, str
 	*ret_at = list;
 	while (at < end) {
 		const char *comma = memchr(at, ',', (size_t)(end - at));
-		struct bytes text = trim(bytes_of(at, (size_t)((comma ? comma : end) - at)));
+		struct bytes text =
+			text_trim_bytes(bytes_of(at, (size_t)((comma ? comma : end) - at)));
 		const char *wrong = bytes_size(text) > 0 ? add_server(servers, text) : NULL;
 
 		*ret_at = text;
