@@ -4,6 +4,7 @@ test_description='zkServer-initialize.sh: a new ensemble begins, and no data is 
 
 test_skip_file_without KAZOO
 
+export ZKFSD="$builddir/zkfsd"
 initialize=$srcdir/scripts/zkServer-initialize.sh
 all='zk1 zk2 zk3'
 

@@ -9,7 +9,7 @@ test_skip_file_without KAZOO
 begin_anew () {
 	for anew_at
 	do
-		"$srcdir/scripts/zkServer-initialize.sh" --configfile="$anew_at/zoo.cfg" \
+		ZKFSD=$builddir/zkfsd "$srcdir/scripts/zkServer-initialize.sh" --configfile="$anew_at/zoo.cfg" \
 			--myid="$anew_at" --force || return 1
 	done
 }

@@ -9,6 +9,7 @@ test_description='in each state that status can name, its advice leads to an ens
 . "$srcdir/t/lib/clone.sh"
 . "$srcdir/t/lib/damage.sh"
 . "$srcdir/t/lib/manual.sh"
+. "$srcdir/t/lib/old-peer.sh"
 . "$srcdir/t/lib/takeover.sh"
 
 # shows N ID STATE: waits until member N gives that server the state, and notes it and the grade.
@@ -260,6 +261,13 @@ test_expect_success OWN_MEMORY 'fragmentation: restart the named servers' - <<\E
 	named=$(echo "$members" | grep -v "[$named]" || :) && for_named restart_capped && is_well &&
 	leak 1 values && second_line_says 2 "are refused" &&
 	says "has reached the memory limit" && test "$(tree_mib 1)" -gt $((full_mib + 20))
+EOT
+
+test_expect_success 'unsupported: upgrade that member' - <<\EOT
+	begin_again && stop_member 3 && wait_for_modes 1 2 && write_at 1 && at=$(leader) &&
+	{ votes_at "$at" & } && voter=$! &&
+	shows "$at" 3 unsupported && says "Server 3 runs $old" && says "Upgrade all members" &&
+	touch done && wait $voter && launch_member zkfsd 3 && is_well
 EOT
 
 test_expect_success APACHE 'serving and unknown: ask the leader, which runs Apache ZooKeeper' - <<\EOT

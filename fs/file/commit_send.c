@@ -293,9 +293,9 @@ static void get_newest(struct handle *handle)
 }
 
 /*
- * Apache's older servers give a znode the version -1, which means "any version" in a request. Reading the
- * znode again narrows the window, but does not close it: the set that follows is unconditional, and
- * overwrites a write that comes between the two.
+ * Apache's older servers give a znode the version -1, which means "any version" in a request.
+ * Reading the znode again narrows the window, but does not close it: the set that follows is
+ * unconditional, and overwrites a write that comes between the two.
  */
 static bool can_send_base_version(const struct handle *handle)
 {

@@ -4,7 +4,7 @@
 #include "src/base/bytes.h"
 
 /*
- * The releases of zkfsd with which this one forms an ensemble: the previous one, and all later ones.
+ * This release forms an ensemble with the previous release of zkfsd, and with all later ones.
  *
  * Any other zkfsd is unsupported. It must not pass for Apache's server, whose data is not checked.
  * So the election neither counts it nor sends it votes (zab/election.h), a leader drops its link

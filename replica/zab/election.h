@@ -127,8 +127,8 @@ struct election_peer {
 	/* The peer has another history, or is unsupported: neither heard nor voted for. */
 	bool is_stranger;
 	/*
-	 * See quorum/release.h. Such peers could elect this server, and then wait for it in vain. So
-	 * one that has spoken on its present connection gets no more votes.
+	 * See quorum/release.h. Such peers could elect this server, and then wait for it in vain.
+	 * So one that has spoken on its present connection gets no more votes.
 	 */
 	bool is_unsupported;
 	/* This server has settled, and the peer is LOOKING again, or follows or is another leader.

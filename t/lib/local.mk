@@ -57,6 +57,7 @@ EXTRA_DIST += \
 	%D%/reaper.py \
 	%D%/recipes.py %D%/recipes.sh \
 	%D%/reconfig.sh \
+	%D%/old-peer.sh \
 	%D%/releases.sh \
 	%D%/replacing.py \
 	%D%/restore.sh \
