@@ -61,6 +61,13 @@ test_expect_success 'diverged: compare the trees, and mark the wrong one' - <<\E
 	is_well && shows 1 3 "in sync" && cli_at 3 stat /kept && rm -rf ?/data/version-2
 EOT
 
+test_expect_success 'unsupported: upgrade that member' - <<\EOT
+	stop_member 3 && wait_for_modes 1 2 && write_at 1 && at=$(leader) &&
+	{ votes_at "$at" & } && voter=$! &&
+	shows "$at" 3 unsupported && says "Server 3 runs $old" && says "Upgrade all members" &&
+	touch done && wait $voter && launch_member zkfsd 3 && is_well
+EOT
+
 test_expect_success 'unreachable: start the server' '
 	hand_over 1 && kill_member 3 && write_at 1 && shows 2 3 unreachable &&
 	named "" " cannot be reached. Start a server that is down" && for_named launch_member zkfsd &&
@@ -261,13 +268,6 @@ test_expect_success OWN_MEMORY 'fragmentation: restart the named servers' - <<\E
 	named=$(echo "$members" | grep -v "[$named]" || :) && for_named restart_capped && is_well &&
 	leak 1 values && second_line_says 2 "are refused" &&
 	says "has reached the memory limit" && test "$(tree_mib 1)" -gt $((full_mib + 20))
-EOT
-
-test_expect_success 'unsupported: upgrade that member' - <<\EOT
-	begin_again && stop_member 3 && wait_for_modes 1 2 && write_at 1 && at=$(leader) &&
-	{ votes_at "$at" & } && voter=$! &&
-	shows "$at" 3 unsupported && says "Server 3 runs $old" && says "Upgrade all members" &&
-	touch done && wait $voter && launch_member zkfsd 3 && is_well
 EOT
 
 test_expect_success APACHE 'serving and unknown: ask the leader, which runs Apache ZooKeeper' - <<\EOT
