@@ -218,8 +218,10 @@ EOT
 # After a power failure, a process of another user may have the number in the file.
 test_expect_success ROOT 'a stale pid file does not keep the server from starting' - <<\EOT
 	configure && mkdir "$home/data" && echo $$ >"$home/data/zookeeper_server.pid" &&
+	printf '#!/bin/sh\ntest "$1" != --get || exec "%s" "$@"\n' "$builddir/zkfsd" >reader &&
+	chmod +x reader &&
 	set -- setpriv --reuid=65534 --regid=65534 --clear-groups --inh-caps=+dac_override \
-		--ambient-caps=+dac_override env ZKFSD=true "$home/bin/zkServer.sh" &&
+		--ambient-caps=+dac_override env "ZKFSD=$PWD/reader" "$home/bin/zkServer.sh" &&
 	test_status 1 "$@" stop >said &&
 	test_grep "may not signal process $$" said &&
 	chown 65534 "$home/data/zookeeper_server.pid" &&
