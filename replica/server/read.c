@@ -22,6 +22,7 @@
 #include "src/base/text.h"
 #include "src/zk/acl_mask.h"
 #include "src/zk/erase.h"
+#include "src/zk/kind.h"
 #include "src/zk/opcode.h"
 #include "src/zk/record.h"
 #include "src/zk/unreported.h"
@@ -187,6 +188,16 @@ static enum zk_code read_get_all_children_number(struct read *read)
 
 /* ---- getACL ---- */
 
+static void write_kind(struct read *read, const struct znode *znode)
+{
+	session_id_t owner = znode_stored_stat(znode).ephemeral_owner;
+	enum znode_kind kind = znode_kind_of(owner, tree_extended_types(read->server->tree));
+
+	zk_kind_write(read->out,
+		      (struct zk_kind){.is_container = kind == ZNODE_CONTAINER,
+				       .ttl_ms = kind == ZNODE_TTL ? owner & ZNODE_TTL_MS_MAX : 0});
+}
+
 static enum zk_code read_get_acl(struct read *read)
 {
 	const struct znode *znode;
@@ -206,6 +217,8 @@ static enum zk_code read_get_acl(struct read *read)
 	else
 		zk_acls_write_masked(read->out, &acls);
 	read_write_stat(read, znode);
+	if (zk_kind_is_asked(read->body))
+		write_kind(read, znode);
 	return ZK_OK;
 }
 

@@ -166,10 +166,8 @@ static void append_create(struct revert *revert, struct zk_request *multi,
 	int32_t version = step->znode->first_version;
 	struct zk_acls acls = acls_of(revert, step);
 
-	zk_request_multi_create(multi, path, version != 0 ? bytes_of("", 0) : then->data, &acls,
-				then->flags);
-	if (zk_create_has_ttl(then->flags))
-		jute_write_long(&multi->frame, then->ttl_ms);
+	zk_request_multi_create_ttl(multi, path, version != 0 ? bytes_of("", 0) : then->data, &acls,
+				    then->flags, then->ttl_ms);
 	if (version != 0)
 		zk_request_multi_first_version(multi, path, then->data, version);
 }

@@ -224,6 +224,14 @@ void zk_request_multi_create(struct zk_request *request, struct bytes path, stru
 	zk_create_request_write(&request->frame, &record);
 }
 
+void zk_request_multi_create_ttl(struct zk_request *request, struct bytes path, struct bytes data,
+				 const struct zk_acls *acls, int32_t flags, int64_t ttl_ms)
+{
+	zk_request_multi_create(request, path, data, acls, flags);
+	if (zk_create_has_ttl(flags))
+		jute_write_long(&request->frame, ttl_ms);
+}
+
 void zk_request_multi_set_data(struct zk_request *request, struct bytes path, struct bytes data,
 			       int32_t version)
 {

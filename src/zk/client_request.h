@@ -115,6 +115,9 @@ void zk_request_reconfig(struct zk_request *request, const struct zk_reconfig_re
 void zk_request_multi_begin(struct zk_request *request);
 void zk_request_multi_create(struct zk_request *request, struct bytes path, struct bytes data,
 			     const struct zk_acls *acls, int32_t flags);
+/* The same with any flags. ttl_ms is looked at for the TTL modes only. */
+void zk_request_multi_create_ttl(struct zk_request *request, struct bytes path, struct bytes data,
+				 const struct zk_acls *acls, int32_t flags, int64_t ttl_ms);
 void zk_request_multi_set_data(struct zk_request *request, struct bytes path, struct bytes data,
 			       int32_t version);
 void zk_request_multi_delete(struct zk_request *request, struct bytes path, int32_t version);

@@ -28,6 +28,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/first_version.c %D%/first_version.h \
 	%D%/jute.c %D%/jute.h \
 	%D%/keeper.c %D%/keeper.h \
+	%D%/kind.c %D%/kind.h \
 	%D%/largest.c %D%/largest.h \
 	%D%/list_limit.c %D%/list_limit.h \
 	%D%/load.c %D%/load.h \

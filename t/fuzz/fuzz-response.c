@@ -3,6 +3,7 @@
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/zk/code.h"
+#include "src/zk/kind.h"
 #include "src/zk/record.h"
 #include "t/unit/lib/roundtrip.h"
 
@@ -53,6 +54,31 @@ static void check_trip(int32_t opcode, struct bytes bytes,
 	buf_release(&twice);
 }
 
+/* The input is also tried as the extension after a valid record, which few mutations would find. */
+static void check_kind(struct bytes bytes)
+{
+	struct jute_reader reader;
+	struct zk_kind kind;
+	struct buf reply;
+	size_t size;
+
+	(void)zk_kind_is_asked(bytes);
+	jute_reader_init(&reader, bytes.data, bytes_size(bytes), FUZZ_SIZE_MAX);
+	(void)zk_kind_read(reader, &kind);
+
+	buf_init(&reply, 2 * FUZZ_SIZE_MAX);
+	zk_acls_write(&reply, &(struct zk_acls){0});
+	zk_stat_write(&reply, &(struct zk_stat){0});
+	size = reply.size + sizeof(int32_t);
+	zk_kind_write(&reply, (struct zk_kind){0});
+	reply.size = size;
+	buf_append(&reply, bytes.data, bytes_size(bytes));
+	jute_reader_init(&reader, reply.data, reply.size, reply.size);
+	if (zk_kind_read(reader, &kind))
+		ASSERT(kind.is_container ? kind.ttl_ms == 0 : kind.ttl_ms >= 0);
+	buf_release(&reply);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct jute_reader reader;
@@ -64,6 +90,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	opcode = jute_read_int(&reader);
 	if (reader.error)
 		return 0;
+	check_kind(bytes_of(reader.at, jute_left(&reader)));
 	check_trip(opcode, bytes_of(reader.at, jute_left(&reader)), trip_connect);
 	check_trip(opcode, bytes_of(reader.at, jute_left(&reader)), trip_response);
 	return 0;
