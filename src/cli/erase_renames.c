@@ -1,5 +1,6 @@
 /*
- * Without its rename marker, the transaction of a rename has one of these forms:
+ * Without its rename marker and the notices that keep sequence counters (fs/names/skip.h), the
+ * transaction of a rename has one of these forms:
  *
  *	a move		[delete TO], write TO and what is below it, delete FROM last
  *	an exchange	delete FROM and TO with what is below them, create TO, create FROM
@@ -220,6 +221,8 @@ static int take_change(const struct zk_past_change *change, void *data)
 		search->renames->has_hole = true;
 		return PAST_LOG_STOP;
 	}
+	if (notice_parse(change->path, &marker))
+		return SHELL_OK;
 	if (bytes_size(change->path) > 1 && !bytes_is_null(renames_swapped_name(change->path)))
 		get_stay(search, change->path)->is_swap_file = true;
 	if (rename_marker_parse(change->path, &marker)) {
