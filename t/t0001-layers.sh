@@ -74,7 +74,7 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 fs_parts='
 core/
 	stored_name name attrs value zkfs_dir announced journal reply znode_fresh znode node
-	listing root protect znode_acl znode_proof znode_era znode_limit znode_stale znode_ask
+	listing root protect znode_kind znode_acl znode_proof znode_era znode_limit znode_stale znode_ask
 	znode_shown ahead helper invalidator inval attr_store process birth call credentials
 	node_bare node_age place node_znode operands options predecessor retry signals trace
 	request pause znode_live
@@ -90,8 +90,8 @@ lock/
 past/
 	ask old old_answer visit at at_lookup since past
 names/
-	gone attr audience dir edit_warn edit link link_guard link_copy namespace subtree
-	rename_tree rename rename_multi statfs virtual xattr
+	gone attr audience dir edit_warn edit link link_guard link_copy namespace skip mv_copy subtree
+	rename_tree rename_kind rename rename_multi statfs virtual xattr
 ./
 	check messages program child chroot configured describe mountpoint ending failover herd
 	home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale

@@ -70,6 +70,13 @@ test_expect_success 'a directory is followed as a whole, and so is what left it'
 	history_lacks SECRET3
 '
 
+test_expect_success 'a directory is followed also if it is a container and keeps its counter' '
+	mkdir a/.container/used && echo SECRET6 >a/used/f && touch a/used/gone && rm a/used/gone &&
+	mv a/used a/reused && rm -r a/reused &&
+	erase /reused/f && others_are /used/f &&
+	history_lacks SECRET6
+'
+
 # save FILE: as vim does it, with a swap file and a backup.
 save () {
 	cp "a/$1" "a/.$1.swp" && mv "a/$1" "a/$1~" && cat "a/$1~" >"a/$1" && rm "a/$1~" "a/.$1.swp"

@@ -295,9 +295,9 @@ test_expect_success 'the past is neither a source nor a target' '
 	test_fails_with Read-only link a/f a/.zkfs/at/0s/new
 '
 
-test_expect_success 'a copy has no TTL' '
-	echo x >a/.ttl=5/expiring && ln a/expiring a/lasting &&
-	wait_for 60 "! zk exists /expiring" && zk exists /lasting
+test_expect_success 'a copy has the TTL of its source' '
+	echo x >a/.ttl=5/expiring && ln a/expiring a/also-expiring &&
+	wait_for 60 "! zk exists /expiring && ! zk exists /also-expiring"
 '
 
 test_done

@@ -189,7 +189,8 @@ static void send_all(struct store *store, const struct znode *znode)
 	}
 	store->pending = 1;
 	store->notices_in_parent = !node_is_root(store->node) &&
-				   (store->change.follows_mv || znode->stat.ephemeral_owner);
+				   (store->change.follows_mv || znode->stat.ephemeral_owner ||
+				    znode_kind(znode, znode->stat.czxid).is_container);
 	store->noticed_cversion = (int32_t)((uint32_t)znode->stat.cversion + 2);
 	send_notice(store);
 	/* The kernel may ask for the directory after a rename, and the notice outdates its Stat. */

@@ -41,6 +41,7 @@ fs_libfs_a_SOURCES += \
 	%D%/znode_era.c \
 	%D%/znode_fresh.c \
 	%D%/znode_impl.h \
+	%D%/znode_kind.c \
 	%D%/znode_limit.c \
 	%D%/znode_live.c %D%/znode_live.h \
 	%D%/znode_proof.c \

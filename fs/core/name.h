@@ -42,6 +42,11 @@ bool name_mode_compose(const struct create_mode *outer, const struct create_mode
 bool name_is_tether(const struct create_mode *outer, const char *shown);
 /* The enum zk_create_flags of a mode. */
 int32_t name_mode_flags(const struct create_mode *mode);
+/* Whether a znode of that mode is ephemeral, is a container or has a TTL. */
+static inline bool name_mode_has_lifetime(const struct create_mode *mode)
+{
+	return mode->ephemeral || mode->container || mode->ttl_ms != 0;
+}
 /* ".ephemeral/.sequential", for messages and keys. */
 void name_mode_format(const struct create_mode *mode, char ret_text[64]);
 

@@ -2,6 +2,7 @@
 #define FS_PREDECESSOR_H
 
 #include "fs/core/node.h"
+#include "src/zk/kind.h"
 
 /*
  * Predecessors: the files that processes have just removed or renamed through this mount.
@@ -36,7 +37,7 @@ struct predecessor {
 	bool has_successor; /* this mount has created a file of that name since */
 	struct creator creator;
 	struct zk_stat stat;
-	int64_t ttl_ms;      /* 0: it has none, or another client has created it */
+	struct zk_kind kind; /* as far as it is known */
 	struct attrs attrs;  /* the stored ones */
 	bool is_acl_hidden;  /* the server has refused to show the ACL */
 	bool is_writable;    /* a probe has shown that this session may write it */

@@ -69,6 +69,18 @@ static int32_t perms_within(const struct zk_acl *acl, const struct zk_acls *limi
 	return acl->perms & (protect_perms_of_world(limit) | perms_of(limit, acl->scheme, acl->id));
 }
 
+bool protect_allows_copy(const struct zk_acls *source, const struct zk_acls *copy)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(copy, &at, &acl);) {
+		if (!bytes_equal_text(acl.scheme, "auth") &&
+		    perms_within(&acl, source) != acl.perms)
+			return false;
+	}
+	return protect_allows(source, copy);
+}
+
 bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit)
 {
 	struct zk_acl acl;

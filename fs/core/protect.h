@@ -24,6 +24,9 @@ bool protect_is_public(const struct zk_acls *acls);
  */
 bool protect_allows(const struct zk_acls *source, const struct zk_acls *target);
 
+/* Return whether the ACL copy permits nobody but this session more than source does. */
+bool protect_allows_copy(const struct zk_acls *source, const struct zk_acls *copy);
+
 /* Return whether acls permits nobody more than limit does. */
 bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit);
 /*

@@ -11,6 +11,7 @@
 #include "src/base/slab.h"
 #include "src/zk/changed.h"
 #include "src/zk/jute.h"
+#include "src/zk/kind.h"
 #include "src/zk/record.h"
 
 struct announced;
@@ -142,6 +143,8 @@ struct znode {
 	bool attrs_are_raised; /* watchers know of the change that the next ACL will show */
 	unsigned acl_tries;    /* answers in a row that the ACL did not fit */
 	struct value *value;   /* of stat.mzxid while ZNODE_DATA is known; or NULL */
+	struct zk_kind kind;   /* of the znode with kind_czxid: see znode_kind */
+	zxid_t kind_czxid;
 	struct jute_strings children; /* while ZNODE_CHILDREN is known */
 	void *children_memory;
 	zxid_t children_pzxid; /* of the Stat that the list came with */
@@ -238,7 +241,7 @@ struct znode_cache {
 	struct znode_eras eras;
 	zxid_t witness_zxid; /* of the latest change that a Stat or an event has shown */
 	struct journal journal;
-	bool limits_lists; /* the servers tolerate src/zk/list_limit.h */
+	bool limits_lists; /* the servers tolerate src/zk/list_limit.h and kind.h */
 	bool warned_of_exposure;
 	uint64_t acl_count;       /* of the ACLs and refusals that were stored */
 	unsigned malformed_count; /* of attributes that were logged as such */
@@ -407,6 +410,16 @@ void znode_forget_zxids(struct fs *fs);
  * proof may cover what was read before it. False: the request can't be sent.
  */
 bool znode_proof_compare_ids(struct fs *fs);
+
+/* ---- znode_kind.c ---- */
+
+/* Build a getACL that also asks a zkfsd for the kind of the znode (src/zk/kind.h). */
+void znode_build_get_acl(const struct fs *fs, struct bytes path, struct zk_request *ret_request);
+void znode_set_kind(struct znode *znode, struct zk_kind kind, zxid_t czxid);
+/* Take the kind from the reply to such a getACL, if that has one. */
+void znode_take_kind(struct znode *znode, struct jute_reader body, zxid_t czxid);
+/* Return the kind of the znode with that czxid, or zeros if it is not known. znode may be NULL. */
+struct zk_kind znode_kind(const struct znode *znode, zxid_t czxid);
 
 /* ---- znode_limit.c ---- */
 

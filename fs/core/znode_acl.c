@@ -178,7 +178,7 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	struct asking *asking = data;
 	struct fs *fs = asking->fs;
 	struct znode *znode = asking->znode;
-	struct zk_get_acl_response response;
+	struct zk_get_acl_response response = {0};
 
 	znode->acl.is_asked = false;
 	if (reply->outcome == ZK_OUTCOME_LATE)
@@ -187,6 +187,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		take_response(fs, znode, &response);
 	else if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NOAUTH)
 		take_refusal(fs, znode);
+	if (response.stat.czxid)
+		znode_take_kind(znode, reply->body, response.stat.czxid);
 	/* The question that follows reports any other failure. */
 	znode_unuse(fs, znode);
 	free(asking);
@@ -202,7 +204,7 @@ void znode_acl_ask(struct fs *fs, struct znode *znode)
 		return;
 	asking = mem_alloc(sizeof(*asking));
 	*asking = (struct asking){.fs = fs, .znode = znode};
-	zk_request_get_acl(&request, path);
+	znode_build_get_acl(fs, path, &request);
 	if (client_submit(fs->client, &request, on_reply, asking, &asking->id) != 0) {
 		free(asking);
 		return;

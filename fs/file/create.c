@@ -86,8 +86,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 		znode_acl_set(fs, path, &opening->birth.acls, stat);
 		tether_note_created(fs, path, stat->czxid);
 		predecessors_note_successor(&fs->predecessors, path);
-		if (opening->mode.ttl_ms && !opening->mode.sequential)
-			ttl_remember(fs, path, opening->mode.ttl_ms, stat->czxid);
+		ttl_remember(fs, path, &opening->mode, stat->czxid);
 		opening->origin = HANDLE_CREATED;
 	}
 	opening->node =

@@ -14,7 +14,7 @@ enum { TRIES_MAX = 100 };
 struct ttl_file {
 	struct map_entry by_path;
 	char *path;
-	int64_t ttl_ms;
+	struct zk_kind kind;
 	zxid_t czxid;
 };
 
@@ -54,12 +54,20 @@ void ttl_release(struct map *files)
 	map_release(files);
 }
 
-void ttl_remember(struct fs *fs, struct bytes path, int64_t ttl_ms, zxid_t czxid)
+void ttl_remember(struct fs *fs, struct bytes path, const struct create_mode *mode, zxid_t czxid)
 {
+	const struct zk_kind kind = {.is_container = mode->container, .ttl_ms = mode->ttl_ms};
 	struct map *files = &fs->files->with_ttl;
-	struct ttl_file *file = mem_alloc(sizeof(*file));
+	struct znode *znode;
+	struct ttl_file *file;
 
-	*file = (struct ttl_file){.path = bytes_dup(path), .ttl_ms = ttl_ms, .czxid = czxid};
+	if (!zk_kind_is_removable(kind) || czxid == 0)
+		return;
+	znode = znode_peek(fs, path);
+	if (znode)
+		znode_set_kind(znode, kind, czxid);
+	file = mem_alloc(sizeof(*file));
+	*file = (struct ttl_file){.path = bytes_dup(path), .kind = kind, .czxid = czxid};
 	ttl_forget(fs, path);
 	if (files->count >= TTL_FILES_MAX)
 		forget(files, map_first(files));
@@ -77,14 +85,22 @@ zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms)
 {
 	const struct ttl_file *file = find(fs, path);
 
-	return file && file->ttl_ms == ttl_ms ? file->czxid : 0;
+	return file && ttl_ms != 0 && file->kind.ttl_ms == ttl_ms ? file->czxid : 0;
 }
 
-int64_t ttl_of_own(const struct fs *fs, struct bytes path, zxid_t czxid)
+struct zk_kind ttl_kind_of(const struct fs *fs, struct bytes path, zxid_t czxid)
 {
 	const struct ttl_file *file = find(fs, path);
 
-	return file && file->czxid == czxid ? file->ttl_ms : 0;
+	return file && file->czxid == czxid ? file->kind : znode_kind(znode_peek(fs, path), czxid);
+}
+
+struct zk_kind ttl_kind_in_reply(const struct fs *fs, struct bytes path,
+				 const struct zk_reply *reply, zxid_t czxid)
+{
+	struct zk_kind kind;
+
+	return zk_kind_read(reply->body, &kind) ? kind : ttl_kind_of(fs, path, czxid);
 }
 
 void ttl_explain_refusal(struct fs *fs, const struct create_mode *mode,
@@ -135,7 +151,8 @@ static void on_written(struct request *request, const struct zk_reply *reply, vo
 	} else if (stat.czxid != renewal->node->czxid) {
 		finish(renewal, ESTALE, NULL); /* this server can't check the czxid beforehand */
 	} else {
-		ttl_remember(request->fs, path, renewal->ttl_ms, stat.czxid);
+		ttl_remember(request->fs, path, &(struct create_mode){.ttl_ms = renewal->ttl_ms},
+			     stat.czxid);
 		finish(renewal, 0, value_new(value_data(renewal->value), &stat));
 	}
 }

@@ -52,7 +52,7 @@ struct predecessor *edit_describe(const struct request *request, const struct no
 		file->creator = node->creator;
 	file->dir_czxid = czxid_of_dir(request->fs, dir);
 	file->stat = znode->stat;
-	file->ttl_ms = ttl_of_own(request->fs, path, znode->stat.czxid);
+	file->kind = ttl_kind_of(request->fs, path, znode->stat.czxid);
 	file->attrs = znode->attrs;
 	file->is_acl_hidden = znode->acl.is_refused;
 	predecessor_set_acls(file, &znode->acl.list);
@@ -70,8 +70,9 @@ static void take_acl(struct predecessor *file, const struct zk_reply *reply)
 		return;
 	file->is_acl_hidden = error == EACCES;
 	predecessor_set_acls(file, &response.acls);
-	if (!error && response.stat.czxid != file->stat.czxid)
-		file->ttl_ms = 0;
+	if (!error && !zk_kind_read(reply->body, &file->kind) &&
+	    response.stat.czxid != file->stat.czxid)
+		file->kind = (struct zk_kind){0};
 	if (!error)
 		file->stat = response.stat;
 	if (attrs_parse(attrs_text_of(&response.acls), &attrs))
@@ -123,7 +124,7 @@ static void ask_about(struct fs *fs, struct predecessor *file)
 {
 	struct zk_request request;
 
-	zk_request_get_acl(&request, bytes_of_text(file->path));
+	znode_build_get_acl(fs, bytes_of_text(file->path), &request);
 	ask((struct asking){.fs = fs, .file = file, .take = take_acl}, &request);
 	if (!is_writing_in_doubt(fs, &file->acls))
 		return;
@@ -172,8 +173,10 @@ static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate 
 	struct bytes path = bytes_of_text(file->path);
 
 	file->fate = fate;
-	if (file->remover.thread == 0)
-		file->stat.ephemeral_owner = file->ttl_ms = 0;
+	if (file->remover.thread == 0) {
+		file->stat.ephemeral_owner = 0;
+		file->kind = (struct zk_kind){0};
+	}
 	if (passes_on && (file->acls.count > 0 || file->is_acl_hidden))
 		predecessors_add(&fs->predecessors, file, loop_now_ms(fs->loop));
 	else
@@ -348,10 +351,11 @@ static void carry_lifetime_over(struct fs *fs, const struct predecessor *old, st
 		edit_warn(fs, old->path,
 			  "a program has replaced the ephemeral znode of another session, and the "
 			  "new one lasts as long as the session of this mount");
-	if (old->ttl_ms || birth->is_ephemeral != (owner != 0))
+	if (zk_kind_is_removable(old->kind) || birth->is_ephemeral != (owner != 0))
 		birth->is_default = false;
 	birth->is_ephemeral = owner != 0;
-	mode->ttl_ms = old->ttl_ms;
+	mode->container = old->kind.is_container;
+	mode->ttl_ms = old->kind.ttl_ms;
 }
 
 int edit_carry_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,

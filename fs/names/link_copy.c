@@ -5,12 +5,14 @@
 #include <sys/stat.h>
 
 #include "fs/core/listing.h"
+#include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
 #include "fs/file/view.h"
 #include "fs/names/edit.h"
 #include "fs/names/edit_warn.h"
@@ -31,7 +33,7 @@ struct linking {
 	struct zk_stat stat; /* of the source */
 	struct attrs attrs;  /* of the copy */
 	struct link_guard guard;
-	bool is_ephemeral;
+	struct create_mode mode; /* of the copy */
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -102,6 +104,7 @@ static void succeed(struct linking *linking, const struct zk_reply *reply)
 	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
 	if (linking->stat.data_length == 0)
 		znode_made_as_file(fs, path, czxid);
+	ttl_remember(fs, path, &linking->mode, czxid);
 	znode_listed_anew(fs, path);
 	listing_expect(fs, path, true);
 	predecessors_note_successor(&fs->predecessors, path);
@@ -140,15 +143,15 @@ static void submit(struct linking *linking, struct bytes value, const struct zk_
 	zk_request_multi_begin(&multi);
 	zk_request_multi_check(&multi, from_path(linking), linking->stat.version);
 	zk_request_expect(&multi, from_path(linking), linking->stat.czxid);
-	zk_request_multi_create(&multi, to_path(linking), value, acls,
-				linking->is_ephemeral ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	zk_request_multi_create_ttl(&multi, to_path(linking), value, acls,
+				    name_mode_flags(&linking->mode), linking->mode.ttl_ms);
 	zk_request_multi_end(&multi);
 	if (zk_request_size(&multi) > fs_request_size_max(fs)) {
 		zk_request_release(&multi);
 		fail(linking, EFBIG);
 		return;
 	}
-	multi.session_bound = linking->is_ephemeral;
+	multi.session_bound = linking->mode.ephemeral;
 	/* After a lost connection the source may be another znode, with the same version. */
 	multi.connection_bound = true;
 	multi.losses = linking->losses;
@@ -193,13 +196,18 @@ static int take_source(struct linking *linking, const struct znode *znode)
 {
 	const struct fs *fs = linking->fs;
 	session_id_t owner = znode->stat.ephemeral_owner;
+	struct zk_kind kind = ttl_kind_of(fs, from_path(linking), znode->stat.czxid);
 
 	/* Only that session can create a znode which ends with it. */
 	if (owner && owner != zk_client_session_id(client_session(fs->client)))
 		return EPERM;
 	if (znode->acl.is_refused || protect_is_masked(&znode->acl.list))
 		return EACCES;
-	linking->is_ephemeral = owner || fs->options->ephemeral;
+	linking->mode = (struct create_mode){
+		.ephemeral = owner || (fs->options->ephemeral && !zk_kind_is_removable(kind)),
+		.container = kind.is_container,
+		.ttl_ms = kind.ttl_ms,
+	};
 	linking->stat = znode->stat;
 	linking->attrs = node_attrs_to_keep(znode, false);
 	linking->attrs.has &= fs->options->posix ? ATTRS_ACCESS | ATTRS_MTIME : ATTRS_ACCESS;

@@ -8,9 +8,11 @@ fs_libfs_a_SOURCES += \
 	%D%/link.c %D%/link.h \
 	%D%/link_copy.c %D%/link_copy.h \
 	%D%/link_guard.c %D%/link_guard.h \
+	%D%/mv_copy.c %D%/mv_copy.h \
 	%D%/namespace.c %D%/namespace.h \
 	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \
-	%D%/rename_tree.c \
+	%D%/rename_kind.c %D%/rename_tree.c \
+	%D%/skip.c %D%/skip.h \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/subtree.c %D%/subtree.h \
 	%D%/virtual.c %D%/virtual.h \

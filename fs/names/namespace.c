@@ -410,6 +410,7 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	}
 	znode_created(fs, created.path, bytes_of_text(op->target), &created.stat);
 	znode_acl_set(fs, created.path, &op->birth.acls, &created.stat);
+	ttl_remember(fs, created.path, &op->mode, created.stat.czxid);
 	op->made = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
 			    created.stat.czxid);
 	node_hold(op->made);

@@ -13,7 +13,7 @@
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
- * A target that is created again stays ephemeral, and an edit (fs/names/edit.h) never gives it a
+ * rename_kind.c chooses the lifetime of the target. An edit (fs/names/edit.h) never gives it a
  * wider ACL.
  *
  * Before the source is deleted, a rename marker is created and deleted where the target can have
@@ -29,8 +29,7 @@
  * No watch reports a setACL, so the ACLs are read again, in one round trip for both.
  *
  * A directory, and RENAME_EXCHANGE, go to rename_tree.c.
- * What doesn't go this way is EXDEV: mv(1)
- * copies then. If that copy would have more readers, it is EACCES.
+ * What doesn't go this way is left to mv(1), which copies it (fs/names/mv_copy.h).
  */
 #include "fs/names/rename_impl.h"
 
@@ -124,18 +123,6 @@ static void stamp_acls(struct renaming *renaming)
 	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
 }
 
-static bool becomes_ephemeral(const struct renaming *renaming)
-{
-	const struct predecessor *old = renaming->replaced;
-
-	/* With the option ephemeral, the lifetime of a new source is only the default. */
-	if (old && (old->stat.ephemeral_owner ||
-		    (old->fate == PREDECESSOR_BACKED_UP && old->remover.thread != 0) ||
-		    renaming->fs->options->ephemeral))
-		return old->stat.ephemeral_owner != 0;
-	return renaming->stat.ephemeral_owner != 0;
-}
-
 static void keep_target_attrs(struct renaming *renaming)
 {
 	struct attrs attrs = edit_kept_attrs(renaming->fs, &renaming->replaced->attrs);
@@ -149,8 +136,7 @@ static void create_target(struct renaming *renaming)
 {
 	const struct predecessor *old = renaming->replaced;
 
-	if (renaming->target != TARGET_MODE)
-		renaming->mode.ephemeral = becomes_ephemeral(renaming);
+	rename_choose_kind(renaming);
 	if (old)
 		keep_target_attrs(renaming);
 	if (old && renaming->target == TARGET_EXPOSED && is_foreign(renaming, &old->stat)) {
@@ -162,10 +148,6 @@ static void create_target(struct renaming *renaming)
 		note_immovable(renaming);
 		rename_leave_to_copy(renaming);
 	} else {
-		/* Not every server can create a znode with a TTL in a multi. */
-		if (old && old->ttl_ms)
-			edit_warn(renaming->fs, renaming->to,
-				  "a rename creates it again, without its TTL");
 		rename_submit(renaming);
 	}
 }
@@ -314,20 +296,6 @@ static void choose_acls(struct renaming *renaming)
 		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_target_acl, renaming);
 }
 
-static void on_acl_of_copied(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct renaming *renaming = data;
-
-	if (!error && znode->acl.is_refused)
-		error = EACCES;
-	if (error) {
-		rename_finish(renaming, error);
-		return;
-	}
-	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
-	rename_leave_to_copy(renaming);
-}
-
 /* Make the next znode_get of path wait for an ACL that is read now. */
 static void distrust_acl(struct fs *fs, struct bytes path)
 {
@@ -401,9 +369,10 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 	} else {
 		renaming->target = TARGET_FILE;
 		renaming->target_czxid = znode->stat.czxid;
-		renaming->mode.ephemeral = false;
+		renaming->mode = (struct create_mode){0};
 		set_replaced(renaming, edit_describe(renaming->request, renaming->to_dir, znode));
 		compare_attrs(renaming, znode);
+		renaming->target_differs |= rename_changes_kind(renaming);
 		choose_acls(renaming);
 	}
 }
@@ -483,6 +452,8 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	if (znode->attrs_are_lost)
 		stamp_acls(renaming); /* the target stays private, also without posix */
 	error = renaming->target == TARGET_DATA ? check_data_target(renaming) : 0;
+	if (!error)
+		error = rename_check_kind(renaming);
 	if (error)
 		rename_finish(renaming, error);
 	else
@@ -531,12 +502,6 @@ void rename_begin_again(struct renaming *renaming)
 	read_source(renaming);
 }
 
-static void read_acl_of_copied(struct renaming *renaming)
-{
-	distrust_acl(renaming->fs, from_path(renaming));
-	znode_get(renaming->fs, from_path(renaming), ZNODE_STAT, on_acl_of_copied, renaming);
-}
-
 /* ---- the places ---- */
 
 static int take_target(struct renaming *renaming, const struct place *place)
@@ -547,10 +512,11 @@ static int take_target(struct renaming *renaming, const struct place *place)
 	} else if (place->kind != PLACE_ZNODE || place->mode.tethered) {
 		return EPERM;
 	} else if (place->has_mode) {
-		/* Not every server can create these in a multi. */
+		/* mv(1) copies into these, which also works for a directory. */
 		renaming->must_copy |= place->mode.container || place->mode.ttl_ms;
 		renaming->target = TARGET_MODE;
 		renaming->mode = place->mode;
+		renaming->is_lifetime_given = name_mode_has_lifetime(&place->mode);
 	}
 	renaming->to = mem_strdup(place->path);
 	if (place->kind == PLACE_ZNODE && !zk_path_name_is_valid(zk_path_name(to_path(renaming))))
@@ -580,7 +546,7 @@ static void on_turn(void *data, int error)
 	else if (renaming->flags & RENAME_EXCHANGE)
 		rename_tree(renaming);
 	else if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
-		read_acl_of_copied(renaming);
+		rename_leave_to_copy(renaming);
 	else if (renaming->source && node_is_dir(renaming->source))
 		rename_tree(renaming);
 	else if (renaming->source)
@@ -609,7 +575,7 @@ static void on_to_place(void *data, int error, const struct place *place)
 /* For .data it is EXDEV: mv(1) copies it, and removes it afterwards. */
 static int take_source(struct renaming *renaming, const struct place *place)
 {
-	renaming->must_copy = place->kind == PLACE_DATA;
+	renaming->must_copy = renaming->is_from_data = place->kind == PLACE_DATA;
 	if (place->kind != PLACE_ZNODE && place->kind != PLACE_DATA)
 		return EPERM;
 	if (name_is_contender(zk_path_name(bytes_of_text(place->path))) ||

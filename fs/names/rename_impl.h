@@ -2,6 +2,7 @@
 #define FS_RENAME_IMPL_H
 
 #include "fs/core/request.h"
+#include "fs/names/skip.h"
 #include "src/zk/opcode.h"
 
 /* What rename.c, which decides how a file is renamed, shares with rename_multi.c. */
@@ -26,6 +27,8 @@ struct renaming {
 	char *to;            /* the target's path; in a sequential mode without the digits */
 	enum target target;
 	struct create_mode mode;
+	bool is_lifetime_given; /* by a mode directory */
+	struct skip_plan skips;
 	struct value *value; /* of the source */
 	struct zk_stat stat; /* the source's */
 	bool has_marker;     /* in the multi that was sent last */
@@ -38,6 +41,7 @@ struct renaming {
 	zxid_t set_mzxid;          /* of the target, after a setData; 0: none, or not known */
 	int32_t set_aversion;      /* with set_mzxid */
 	bool must_copy;            /* no multi can do it */
+	bool is_from_data;         /* the source is .data */
 	zxid_t target_czxid;       /* of the znode that the target was judged by */
 	struct predecessor *moved; /* held: the source, as fs/names/edit.h describes it */
 	/* Held: the target, or the predecessor of an absent one that an edit replaces; or NULL. */
@@ -64,6 +68,15 @@ static inline enum zk_event_type target_event(const struct renaming *renaming)
 	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
 }
 
+/* ---- rename_kind.c: the source has been read ---- */
+
+/* Return EPERM if the target can't have the lifetime of the source, or 0. */
+int rename_check_kind(const struct renaming *renaming);
+/* Return whether an existing target must be created again to get that lifetime. */
+bool rename_changes_kind(const struct renaming *renaming);
+/* Put the lifetime of a target that is created into renaming->mode. */
+void rename_choose_kind(struct renaming *renaming);
+
 /* ---- rename.c ---- */
 
 /* Answer the caller, and free the renaming. */
@@ -74,7 +87,7 @@ void rename_begin_again(struct renaming *renaming);
 /* ---- rename_multi.c ---- */
 
 void rename_submit(struct renaming *renaming);
-/* Finish with EXDEV, or with EACCES if the copy that mv(1) would make had more readers. */
+/* Finish with EXDEV, unless the copy that mv(1) would make loses something (mv_copy.h). */
 void rename_leave_to_copy(struct renaming *renaming);
 
 #endif

@@ -5,15 +5,15 @@
 #include <stdlib.h>
 
 #include "fs/core/attr_store.h"
-#include "fs/core/birth.h"
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
-#include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
 #include "fs/names/edit.h"
+#include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -117,6 +117,7 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
 	if (renaming->value->size == 0)
 		znode_made_as_file(fs, to_path(renaming), czxid);
+	ttl_remember(fs, to_path(renaming), &renaming->mode, czxid);
 	znode_listed_anew(fs, to_path(renaming));
 	listing_expect(fs, to_path(renaming), true);
 	predecessors_note_successor(&fs->predecessors, to_path(renaming));
@@ -227,7 +228,7 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		rename_begin_again(renaming);
 		return;
 	}
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
+	if (reply->outcome == ZK_OUTCOME_NOT_SENT || skip_after_refusal(&renaming->skips, code) ||
 	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
 		rename_begin_again(renaming);
 		return;
@@ -240,10 +241,31 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 
 /* ---- the multi ---- */
 
+static bool can_have_children(const struct renaming *renaming)
+{
+	return !renaming->mode.ephemeral && !renaming->mode.sequential;
+}
+
+/* The leader removes a container once it has had a child. */
 static bool can_have_marker(const struct renaming *renaming)
 {
+	bool is_container = renaming->target == TARGET_FILE ? renaming->replaced->kind.is_container
+							    : renaming->mode.container;
+
 	return !renaming->omits_marker && renaming->target != TARGET_DATA &&
-	       !renaming->mode.ephemeral && !renaming->mode.sequential;
+	       can_have_children(renaming) && !is_container;
+}
+
+/* A znode without children is shown as a file, but may be an empty queue. */
+static void keep_counter(struct renaming *renaming, struct zk_request *zk_request)
+{
+	struct fs *fs = renaming->fs;
+	int32_t count = skip_choose(&renaming->skips, fs, &renaming->stat, false);
+
+	/* The marker takes one number. */
+	if (count > 0 && can_have_children(renaming))
+		skip_append(&renaming->skips, fs, zk_request, to_path(renaming),
+			    count - renaming->has_marker);
 }
 
 static void add_marker(struct renaming *renaming, struct zk_request *zk_request)
@@ -257,7 +279,6 @@ static void add_marker(struct renaming *renaming, struct zk_request *zk_request)
 
 	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
 	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
-	renaming->source_at += MARKER_OPERATIONS;
 	free(path);
 }
 
@@ -266,33 +287,42 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 	struct bytes data = value_data(renaming->value);
 
 	zk_request_multi_begin(ret_request);
-	renaming->source_at = 1;
+	renaming->skips.is_used = false;
 	if (renaming->target == TARGET_EXPOSED) {
 		zk_request_multi_delete(ret_request, to_path(renaming), -1);
 		zk_request_expect(ret_request, to_path(renaming), renaming->target_czxid);
-		renaming->source_at++;
 	}
 	if (target_event(renaming) == ZK_EVENT_NODE_CREATED) {
-		zk_request_multi_create(ret_request, to_path(renaming), data, &renaming->acls,
-					name_mode_flags(&renaming->mode));
+		zk_request_multi_create_ttl(ret_request, to_path(renaming), data, &renaming->acls,
+					    name_mode_flags(&renaming->mode),
+					    renaming->mode.ttl_ms);
+		keep_counter(renaming, ret_request);
 	} else {
 		zk_request_multi_set_data(ret_request, to_path(renaming), data, -1);
 		zk_request_expect(ret_request, to_path(renaming), renaming->target_czxid);
 	}
 	if (renaming->has_marker)
 		add_marker(renaming, ret_request);
+	renaming->source_at = (size_t)ret_request->part_count;
 	/* The client proves by the last operation that a lost multi was not applied. */
 	zk_request_multi_delete(ret_request, from_path(renaming), renaming->stat.version);
 	zk_request_expect(ret_request, from_path(renaming), renaming->stat.czxid);
 	zk_request_multi_end(ret_request);
 }
 
+static void on_copy_checked(void *data, int error)
+{
+	rename_finish(data, error);
+}
+
 void rename_leave_to_copy(struct renaming *renaming)
 {
-	struct fs *fs = renaming->fs;
-	struct zk_acls of_copy = birth_acls_of_copy(fs, to_path(renaming), file_acls(fs));
+	enum mv_copy_scope scope = renaming->is_from_data        ? MV_COPY_VALUE
+				   : renaming->is_lifetime_given ? MV_COPY_WITH_NEW_KIND
+								 : MV_COPY_ALL;
 
-	rename_finish(renaming, protect_allows(&renaming->acls, &of_copy) ? EXDEV : EACCES);
+	mv_copy_check(renaming->request, from_path(renaming), to_path(renaming), scope,
+		      on_copy_checked, renaming);
 }
 
 /* The kernel asks for the directories next, and often for the target. */
@@ -314,7 +344,8 @@ void rename_submit(struct renaming *renaming)
 
 	renaming->has_marker = can_have_marker(renaming);
 	build(renaming, &zk_request);
-	if (renaming->has_marker && zk_request_size(&zk_request) > fs_request_size_max(fs)) {
+	if (zk_request_size(&zk_request) > fs_request_size_max(fs) &&
+	    (skip_after_overflow(&renaming->skips) || renaming->has_marker)) {
 		zk_request_release(&zk_request);
 		renaming->has_marker = false;
 		build(renaming, &zk_request);

@@ -5,7 +5,8 @@
  * is refused for a znode that has got a child, so whatever is changed meanwhile
  * makes the whole fail, and it begins anew.
  *
- * A tree that doesn't fit in one request is EXDEV: mv(1) copies then.
+ * Each znode keeps its kind and its sequence counter (fs/names/skip.h). A tree that doesn't fit in
+ * one request is left to mv(1), which copies it (fs/names/mv_copy.h).
  *
  * RENAME_EXCHANGE, of files too, is two such moves in one multi. There the deletes come first.
  */
@@ -22,12 +23,16 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
+#include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"
+#include "fs/names/skip.h"
 #include "fs/names/subtree.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
+#include "src/zk/stamp.h"
 
 enum { RENAME_TREE_TRIES_MAX = 5 };
 
@@ -46,6 +51,7 @@ struct tree_renaming {
 	bool replaces; /* the target is an empty directory, of target_version */
 	int32_t target_version;
 	zxid_t target_czxid;
+	struct skip_plan skips;
 	int tries;
 	unsigned losses; /* of connections that carried the multi */
 };
@@ -71,6 +77,24 @@ static struct bytes target_of(const struct tree_renaming *renaming)
 	return bytes_of_text(renaming->moves[0].to);
 }
 
+static void on_copy_checked(void *data, int error)
+{
+	finish(data, error);
+}
+
+static void leave_to_copy(struct tree_renaming *renaming)
+{
+	mv_copy_check(renaming->request, bytes_of_text(renaming->moves[0].from),
+		      target_of(renaming), MV_COPY_ALL, on_copy_checked, renaming);
+}
+
+static struct create_mode mode_of(const struct subtree_item *item)
+{
+	return (struct create_mode){.ephemeral = item->stat.ephemeral_owner != 0,
+				    .container = item->kind.is_container,
+				    .ttl_ms = item->kind.ttl_ms};
+}
+
 /* The new path of a path within the source; the caller frees it. */
 static char *new_path(const struct move *move, const char *path)
 {
@@ -86,6 +110,7 @@ struct step {
 	struct bytes to;
 	zxid_t czxid; /* of the created znodes, once the multi has succeeded; 0: not known */
 	struct zk_request *multi; /* while it is built */
+	struct skip_plan *skips;  /* with multi */
 };
 
 /* Visit each znode of each move, parents first. step has what is the same for all. */
@@ -141,9 +166,12 @@ static void forget_source(const struct step *step)
 		     step->czxid);
 }
 
-/* The cache forgets the new znodes too, but not which of them are empty files. */
+/* The cache forgets the new znodes too, but not their kinds and which are empty files. */
 static void forget_target(const struct step *step)
 {
+	const struct create_mode mode = mode_of(step->item);
+
+	ttl_remember(step->fs, step->to, &mode, step->czxid);
 	znode_forget(step->fs, step->to, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
 	if (step->item->is_file && step->item->value->size == 0)
 		znode_made_as_file(step->fs, step->to, step->czxid);
@@ -260,7 +288,7 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		change_own_end(renaming->fs, ZK_EVENT_NODE_DELETED, target_of(renaming), false);
 	each(renaming, (struct step){0}, end_own_failed);
 	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
-	if (reply->outcome != ZK_OUTCOME_NOT_SENT &&
+	if (reply->outcome != ZK_OUTCOME_NOT_SENT && !skip_after_refusal(&renaming->skips, code) &&
 	    (reply->outcome != ZK_OUTCOME_REPLIED || !is_changed(code) ||
 	     ++renaming->tries >= RENAME_TREE_TRIES_MAX)) {
 		finish(renaming, error);
@@ -290,23 +318,39 @@ static struct attrs attrs_to_keep(const struct subtree_item *item)
 	return attrs;
 }
 
+/* The stamp must foresee the children and the skipped numbers. */
+static uint64_t new_stamp(const struct step *step, int32_t skipped)
+{
+	const struct subtree_item *item = step->item;
+	const struct zk_stat stat = {
+		.data_length = (int32_t)item->value->size,
+		.cversion = (int32_t)(2 * (uint32_t)skipped + (uint32_t)item->child_count),
+		.num_children = (int32_t)item->child_count,
+	};
+
+	return zk_stamp_foresee(step->to, &stat, !item->is_file);
+}
+
 static void add_create(const struct step *step)
 {
 	const struct subtree_item *item = step->item;
+	const struct create_mode mode = mode_of(item);
+	int32_t skipped = skip_choose(step->skips, step->fs, &item->newest_stat, item->is_queue);
 	struct attrs attrs = attrs_to_keep(item);
 	struct zk_acls acls;
 	struct buf memory;
 
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	attrs_stamp_new(&attrs, step->to, item->value->size, item->child_count);
+	attrs.stamp = new_stamp(step, skipped);
 	/* The cache keeps a private mode that a setACL has removed. */
 	if (step->fs->options->posix ||
 	    ((attrs.has & ATTRS_MODE) && bytes_is_null(attrs_text_of(&item->acls))))
 		acls = attrs_join(&item->acls, &attrs, &memory);
 	else
 		acls = attrs_join_text(&item->acls, attrs_text_of(&item->acls), &memory);
-	zk_request_multi_create(step->multi, step->to, value_data(item->value), &acls,
-				item->stat.ephemeral_owner ? ZK_EPHEMERAL : ZK_PERSISTENT);
+	zk_request_multi_create_ttl(step->multi, step->to, value_data(item->value), &acls,
+				    name_mode_flags(&mode), mode.ttl_ms);
+	skip_append(step->skips, step->fs, step->multi, step->to, skipped);
 	buf_release(&memory);
 }
 
@@ -326,13 +370,14 @@ static void add_deletes(const struct move *move, struct zk_request *multi)
 static void build(struct tree_renaming *renaming, struct zk_request *ret_multi)
 {
 	zk_request_multi_begin(ret_multi);
+	renaming->skips.is_used = false;
 	if (renaming->replaces) {
 		zk_request_multi_delete(ret_multi, target_of(renaming), renaming->target_version);
 		zk_request_expect(ret_multi, target_of(renaming), renaming->target_czxid);
 	}
 	for (size_t i = 0; renaming->move_count > 1 && i < renaming->move_count; i++)
 		add_deletes(&renaming->moves[i], ret_multi);
-	each(renaming, (struct step){.multi = ret_multi}, add_create);
+	each(renaming, (struct step){.multi = ret_multi, .skips = &renaming->skips}, add_create);
 	if (renaming->move_count == 1)
 		add_deletes(&renaming->moves[0], ret_multi);
 	zk_request_multi_end(ret_multi);
@@ -345,7 +390,10 @@ static void submit(struct tree_renaming *renaming)
 	build(renaming, &zk_request);
 	if (zk_request_size(&zk_request) > fs_request_size_max(renaming->fs)) {
 		zk_request_release(&zk_request);
-		finish(renaming, subtree_copy_errno(renaming->moves[0].subtree));
+		if (skip_after_overflow(&renaming->skips))
+			submit(renaming);
+		else
+			leave_to_copy(renaming);
 		return;
 	}
 	/* After a lost connection the source may consist of other znodes, with the same versions.
@@ -376,7 +424,9 @@ static void on_subtree(void *data, int error, struct subtree *subtree)
 	struct tree_renaming *renaming = data;
 
 	first_unread(renaming)->subtree = subtree;
-	if (error)
+	if (error == EXDEV)
+		leave_to_copy(renaming);
+	else if (error)
 		finish(renaming, error);
 	else
 		read_next(renaming);
@@ -387,7 +437,7 @@ static void read_next(struct tree_renaming *renaming)
 	const struct move *move = first_unread(renaming);
 
 	if (move)
-		subtree_read(renaming->request, bytes_of_text(move->from), bytes_of_text(move->to),
+		subtree_read(renaming->request, bytes_of_text(move->from),
 			     fs_request_size_max(renaming->fs), on_subtree, renaming);
 	else
 		submit(renaming);

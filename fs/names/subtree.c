@@ -4,11 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/birth.h"
 #include "fs/core/name.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/file/file.h"
+#include "fs/file/ttl.h"
+#include "fs/names/skip.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -35,7 +36,6 @@ void subtree_free(struct subtree *subtree)
 		free(item);
 	}
 	request_drop(subtree->request);
-	free(subtree->to);
 	free(subtree);
 }
 
@@ -50,8 +50,6 @@ static void one_less(struct subtree *subtree)
 	ASSERT(subtree->pending > 0);
 	if (--subtree->pending > 0)
 		return;
-	if (subtree->must_copy)
-		fail(subtree, subtree_copy_errno(subtree));
 	if (!subtree->error) {
 		subtree->then(subtree->data, 0, subtree);
 		return;
@@ -64,7 +62,7 @@ static void add_size(struct subtree *subtree, size_t size)
 {
 	subtree->size += size;
 	if (subtree->size > subtree->size_max)
-		subtree->must_copy = true;
+		fail(subtree, EXDEV);
 }
 
 /* ---- the answers about an item ---- */
@@ -80,7 +78,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 		fail(subtree, error);
 	} else if (znode->stat.ephemeral_owner && znode->stat.ephemeral_owner != session_id) {
 		fail(subtree, EPERM);
-	} else {
+	} else if (!subtree->error) {
 		item->value = value_hold(znode->value);
 		item->is_file = !znode_is_shown_as_dir(fs, znode);
 		item->stat = znode->stat;
@@ -101,10 +99,11 @@ static void on_children(void *data, int32_t code, int error, struct znode *znode
 	else
 		item->child_count = (size_t)znode->stat.num_children;
 	for (size_t at = 0; !subtree->error && jute_strings_next(&znode->children, &at, &name);) {
+		item->is_queue |= skip_is_sequential(&znode->stat, name);
 		if (name_is_contender(name))
 			fail(subtree, EBUSY);
 		else if (subtree->count >= SUBTREE_COUNT_MAX)
-			subtree->must_copy = true;
+			fail(subtree, EXDEV);
 		else
 			add_item(subtree, zk_path_join(bytes_of_text(item->path), name));
 	}
@@ -117,14 +116,15 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 	struct subtree *subtree = item->subtree;
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
-	struct zk_acls of_copy =
-		birth_acls_of_copy(request->fs, bytes_of_text(subtree->to), file_acls(request->fs));
 
 	if (error) {
 		fail(subtree, error);
-	} else {
-		subtree->must_copy |= protect_is_masked(&response.acls);
-		subtree->is_protected |= !protect_allows(&response.acls, &of_copy);
+	} else if (protect_is_masked(&response.acls)) {
+		fail(subtree, EXDEV);
+	} else if (!subtree->error) {
+		item->kind = ttl_kind_in_reply(request->fs, bytes_of_text(item->path), reply,
+					       response.stat.czxid);
+		item->newest_stat = response.stat;
 		buf_append(&item->acl_buf, response.acls.encoded.data,
 			   bytes_size(response.acls.encoded));
 		item->acls = response.acls;
@@ -145,13 +145,10 @@ static void on_settled(void *data, int error)
 	if (error)
 		fail(subtree, error);
 	if (!subtree->error) {
-		subtree->pending += 2;
-		zk_request_get_acl(&zk_request, path);
+		subtree->pending += 3;
+		znode_build_get_acl(fs, path, &zk_request);
 		request_submit(subtree->request, &zk_request, on_acl, item);
-		if (!subtree->must_copy) {
-			subtree->pending++;
-			znode_get(fs, path, ZNODE_DATA, on_value, item);
-		}
+		znode_get(fs, path, ZNODE_DATA, on_value, item);
 		znode_get(fs, path, ZNODE_CHILDREN, on_children, item);
 	}
 	one_less(subtree);
@@ -181,14 +178,13 @@ static void add_item(struct subtree *subtree, char *path)
 		file_settle(node, on_settled, item);
 }
 
-void subtree_read(struct request *request, struct bytes path, struct bytes to, size_t size_max,
+void subtree_read(struct request *request, struct bytes path, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data)
 {
 	struct subtree *subtree = mem_zalloc(sizeof(*subtree));
 
 	subtree->request = request;
 	subtree->size_max = size_max;
-	subtree->to = bytes_dup(to);
 	subtree->then = then;
 	subtree->data = data;
 	list_init(&subtree->items);

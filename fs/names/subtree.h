@@ -1,8 +1,6 @@
 #ifndef FS_SUBTREE_H
 #define FS_SUBTREE_H
 
-#include <errno.h>
-
 #include "fs/core/request.h"
 
 /*
@@ -19,7 +17,11 @@ struct subtree_item {
 	bool is_file; /* shown as one */
 	struct zk_stat stat;
 	struct attrs attrs; /* with its mtime */
+	struct zk_kind kind;
+	struct zk_stat
+		newest_stat; /* it came with the ACL: the cache may miss unreadable children */
 	size_t child_count;
+	bool is_queue; /* it has a sequential child (fs/names/skip.h) */
 	struct buf acl_buf;
 	struct zk_acls acls;
 	struct subtree *subtree;
@@ -32,32 +34,22 @@ struct subtree {
 	size_t count;
 	size_t size; /* of its creates and deletes in a request, at least */
 	size_t size_max;
-	char *to;
 	unsigned pending;
 	int error;
-	bool must_copy;    /* no request can hold it; only its ACLs are still read */
-	bool is_protected; /* the copy that mv(1) would make would have more readers */
 	void (*then)(void *data, int error, struct subtree *subtree);
 	void *data;
 };
 
 /*
- * Read a subtree that is to be moved to the path `to`, after settling the files in it.
+ * Read a subtree that is to be moved, after settling the files in it.
  * then gets the subtree, which it frees; or NULL and
  *
  *	EXDEV  larger than size_max or SUBTREE_COUNT_MAX, or with an ACL that is masked
- *	EACCES the same, where the copy that mv(1) would make is less protected
  *	EBUSY  it has a lock contender
  *	EPERM  another session's ephemeral is in it
  */
-void subtree_read(struct request *request, struct bytes path, struct bytes to, size_t size_max,
+void subtree_read(struct request *request, struct bytes path, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data);
 void subtree_free(struct subtree *subtree);
-
-/* What to answer for a subtree that one request can't move. */
-static inline int subtree_copy_errno(const struct subtree *subtree)
-{
-	return subtree->is_protected ? EACCES : EXDEV;
-}
 
 #endif

@@ -36,6 +36,7 @@ EXTRA_DIST += \
 	%D%/keeper-model.py \
 	%D%/keeper.py \
 	%D%/keeper.sh \
+	%D%/kinds.sh \
 	%D%/last-writes.sh \
 	%D%/leak.py \
 	%D%/leases.py \

@@ -96,5 +96,9 @@ class Znodes:
         return self.zk.last_zxid
 
 
+def counter_of(stat):
+    return (stat.cversion + stat.numChildren) // 2
+
+
 def tree_of(znodes):
     return {path: znode.entry for path, znode in znodes.items()}

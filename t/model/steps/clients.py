@@ -9,7 +9,7 @@ from pick import step
 from processes import Daemon, expect_no_crash, product_environment
 from setups import LOGIN
 from trees import DIR, FILE, LINK, USERS, Entry, difference, parent_of
-from znodes import attribute_acl
+from znodes import attribute_acl, counter_of
 
 
 def kind_of(world, path):
@@ -144,7 +144,7 @@ def rename_top(world, number):
     require(not lockstep.has_lock_within(world, ""))
     world.catch_up(mount)
     tree = world.tree
-    with world.foreign_change(is_rename=True):
+    with world.foreign_change(is_rename=True) as before:
         mount.inspector.must("rename", mount.prefix, "/moved", "replace")
     for other in world.mounts:
         if not other.outage:
@@ -152,6 +152,10 @@ def rename_top(world, number):
     with world.foreign_change():
         mount.inspector.must("rename", "/moved", mount.prefix, "replace")
     expect_none(difference(tree, world.tree), "a rename keeps a tree")
+    expect_none([path for path, znode in world.znodes.read().items()
+                 if znode.entry.kind == DIR and path in before
+                 and counter_of(znode.stat) < counter_of(before[path].stat)],
+                "a rename keeps sequence counters")
 
 
 @step(3, lambda pick: (pick.path(kind := pick.among(FILE, DIR)), pick.mode(kind),

@@ -13,17 +13,13 @@ from pick import step
 from setups import SUPER_LOGIN
 from steps.clients import kind_of, replace_znode, zkcli
 from trees import DIR, FILE, LINK, difference
-from znodes import tree_of
+from znodes import counter_of, tree_of
 
 REFUSALS = re.compile("revert the parent|nothing to bring back|history was erased|"
                       "had a stricter mode|gets a wider mode|zxid is too old")
 LEFT_ALONE = re.compile("history was erased|is not removed, because|no longer a directory")
 ERASED_CLAIM = "no erased value can be read by any path"
 SCRATCH, SECRET, BYSTANDER = "/scratch", b"hunter2", b"harmless"
-
-
-def counter_of(stat):
-    return (stat.cversion + stat.numChildren) // 2
 
 
 def within(tree, top):

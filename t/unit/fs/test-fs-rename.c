@@ -11,6 +11,7 @@
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
 #include "fs/names/gone.h"
+#include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"
 #include "fs/names/subtree.h"
 #include "src/base/mem.h"
@@ -103,10 +104,10 @@ void gone_refuse(struct request *refused, struct node *node)
 	fail();
 }
 
-const struct zk_acls *file_acls(const struct fs *of)
+void mv_copy_check(struct request *checker, struct bytes from, struct bytes to,
+		   enum mv_copy_scope scope, void (*then)(void *data, int error), void *data)
 {
 	fail();
-	return NULL;
 }
 
 void attr_store(struct fs *of, struct node *node, const struct attr_change *change,
@@ -115,9 +116,13 @@ void attr_store(struct fs *of, struct node *node, const struct attr_change *chan
 	fail();
 }
 
-int64_t ttl_of_own(const struct fs *of, struct bytes path, zxid_t czxid)
+struct zk_kind ttl_kind_of(const struct fs *of, struct bytes path, zxid_t czxid)
 {
-	return 0;
+	return (struct zk_kind){0};
+}
+
+void ttl_remember(struct fs *of, struct bytes path, const struct create_mode *mode, zxid_t czxid)
+{
 }
 
 struct node *file_unborn_first(const struct node *dir)
@@ -126,7 +131,7 @@ struct node *file_unborn_first(const struct node *dir)
 }
 
 /* A directory with /x in it. */
-void subtree_read(struct request *reader, struct bytes path, struct bytes to, size_t size_max,
+void subtree_read(struct request *reader, struct bytes path, size_t size_max,
 		  void (*then)(void *data, int error, struct subtree *subtree), void *data)
 {
 	struct subtree *subtree = mem_zalloc(sizeof(*subtree));
