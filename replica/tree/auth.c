@@ -12,6 +12,7 @@
 #include "src/base/mem.h"
 #include "src/base/text.h"
 #include "src/base/utf8.h"
+#include "src/zk/digest.h"
 #include "src/zk/jute.h"
 
 /* ---- ids ---- */
@@ -282,25 +283,15 @@ static struct bytes digest_user(struct bytes id)
 	return colon ? bytes_of(id.data, (size_t)(colon - (const char *)id.data)) : id;
 }
 
-/* user ":" base64(hash(user ":" password)) */
 static void add_digest(struct auth *auth, const char *scheme, struct bytes payload,
 		       const struct auth_rules *rules)
 {
 	const struct auth_digest *digest = rules->digest ? rules->digest : &digests[0];
-	uint8_t hash[EVP_MAX_MD_SIZE];
-	uint8_t base64[(EVP_MAX_MD_SIZE + 2) / 3 * 4 + 1];
-	unsigned hash_size;
-	struct bytes user = digest_user(payload);
 	struct buf id;
-	int is_hashed = EVP_Digest(payload.data, bytes_size(payload), hash, &hash_size,
-				   digest->algorithm(), NULL);
 
-	ASSERT(is_hashed); /* no algorithm of the table is missing in libcrypto's default provider
-			    */
 	buf_init(&id, AUTH_SIZE_MAX);
-	buf_append(&id, user.data, bytes_size(user));
-	buf_append(&id, ":", 1);
-	buf_append(&id, base64, (size_t)EVP_EncodeBlock(base64, hash, (int)hash_size));
+	/* OpenSSL's default provider has every algorithm of the table. */
+	ASSERT(zk_digest_append(&id, payload, digest->algorithm()));
 	if (id.error)
 		auth->encoded.error = id.error;
 	if (!id.error && rules->super_digest &&

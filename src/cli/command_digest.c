@@ -6,6 +6,7 @@
 
 #include "src/base/mem.h"
 #include "src/cli/command.h"
+#include "src/zk/digest.h"
 
 /* NULL after a message. */
 static char *ask_password(struct shell *shell)
@@ -34,20 +35,16 @@ static char *read_password(struct shell *shell)
 	return password;
 }
 
-/* As DigestAuthenticationProvider.generateDigest. */
 static int print_digest(struct shell *shell, const EVP_MD *algorithm, const char *user,
 			const char *password)
 {
-	unsigned char hash[EVP_MAX_MD_SIZE], base64[2 * EVP_MAX_MD_SIZE];
 	char *login = mem_printf("%s:%s", user, password);
-	unsigned size;
-	int is_done = EVP_Digest(login, strlen(login), hash, &size, algorithm, NULL);
+	bool is_done = zk_digest_append(&shell->out, bytes_of_text(login), algorithm);
 
 	free(login);
 	if (!is_done)
 		return shell_fail(shell, "digest: OpenSSL can't compute this hash");
-	(void)EVP_EncodeBlock(base64, hash, (int)size); /* it returns the length */
-	buf_printf(&shell->out, "%s:%s\n", user, (const char *)base64);
+	buf_append_text(&shell->out, "\n");
 	shell_print(shell);
 	return SHELL_OK;
 }

@@ -21,6 +21,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/client_watches.c %D%/client_watches.h \
 	%D%/code.c %D%/code.h \
 	%D%/counter.c %D%/counter.h \
+	%D%/digest.c %D%/digest.h \
 	%D%/ensemble.c %D%/ensemble.h \
 	%D%/erase.c %D%/erase.h \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
