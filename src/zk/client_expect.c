@@ -2,10 +2,10 @@
  * A request that expects certain znodes (zk_request_expect) takes its form each time that it is
  * sent, because the next server may have other features. The call keeps the plain frame.
  *
- *	plain               checked
- *	setACL              setACLIf
- *	setData, delete     multi(checkStat, the request)
- *	multi(parts)        multi(a checkStat for each expectation, parts)
+ *	plain                     checked
+ *	setACL                    setACLIf
+ *	create, setData, delete   multi(checkStat, the request)
+ *	multi(parts)              multi(a checkStat for each expectation, parts)
  */
 #include "src/zk/client_impl.h"
 #include "src/zk/code.h"
@@ -33,6 +33,7 @@ static bool next_expectation(struct jute_reader *expected, struct expectation *r
 	ret_expectation->path = jute_read_ustring(expected);
 	ret_expectation->stat = ZK_STAT_ANY;
 	ret_expectation->stat.czxid = jute_read_long(expected);
+	ret_expectation->stat.aversion = jute_read_int(expected);
 	return true;
 }
 

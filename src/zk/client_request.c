@@ -36,13 +36,19 @@ size_t zk_request_size(const struct zk_request *request)
 	return request->frame.size - 4; /* the length word does not count itself */
 }
 
-void zk_request_expect(struct zk_request *request, struct bytes path, zxid_t czxid)
+void zk_request_expect_acl(struct zk_request *request, struct bytes path, zxid_t czxid,
+			   int32_t aversion)
 {
-	if (czxid == 0)
-		return;
 	jute_write_int(&request->expected, request->part_count > 0 ? request->part_count - 1 : 0);
 	jute_write_ustring(&request->expected, path);
 	jute_write_long(&request->expected, czxid);
+	jute_write_int(&request->expected, aversion);
+}
+
+void zk_request_expect(struct zk_request *request, struct bytes path, zxid_t czxid)
+{
+	if (czxid != 0)
+		zk_request_expect_acl(request, path, czxid, ZK_STAT_ANY.aversion);
 }
 
 /* ---- reads ---- */

@@ -49,7 +49,7 @@ struct zk_request {
 	unsigned losses;
 	struct buf frame;    /* room for length, xid and opcode, then the record */
 	int32_t part_count;  /* of a multi */
-	struct buf expected; /* for each zk_request_expect: int part, path, long czxid */
+	struct buf expected; /* for each zk_request_expect: part, path, czxid, aversion */
 };
 
 enum { ZK_REQUEST_HEAD_SIZE = 12 };
@@ -131,6 +131,9 @@ void zk_request_multi_end(struct zk_request *request);
  * The check is left out if the server lacks the feature, or would not accept the larger request.
  */
 void zk_request_expect(struct zk_request *request, struct bytes path, zxid_t czxid);
+/* The same for a create, which depends on the ACL that the znode at path has. */
+void zk_request_expect_acl(struct zk_request *request, struct bytes path, zxid_t czxid,
+			   int32_t aversion);
 
 /* How many bytes the request takes as a frame: what jute.maxbuffer limits. */
 size_t zk_request_size(const struct zk_request *request);
