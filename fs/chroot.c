@@ -126,12 +126,6 @@ static void on_children(const struct zk_reply *reply, void *data)
 		if (is_root)
 			search->fs->former_link_czxid = response.stat.czxid;
 		answer(search, reply, NULL);
-	} else if (is_root && !search->fs->options->posix) {
-		log_warn("mount",
-			 "%s is a symbolic link for mounts with posix; a new file in this mount "
-			 "turns it into a directory",
-			 search->fs->root_path);
-		answer(search, reply, NULL);
 	} else {
 		zk_request_get_data(&request, search->path, false);
 		ask_next(search, &request, on_target);

@@ -4,6 +4,8 @@
 
 #include "fs/core/signals.h"
 #include "fs/file/commit.h"
+#include "fs/file/settle.h"
+#include "fs/file/temporary.h"
 #include "fs/lock/lock.h"
 #include "fs/mountpoint.h"
 #include "src/base/log.h"
@@ -69,6 +71,7 @@ static void await_leased_locks(uv_timer_t *timer)
 {
 	struct ending *ending = timer->data;
 	struct fs *fs = ending->fs;
+	struct join *join;
 
 	/* After a forced unmount, the kernel reports no release. */
 	if (msec_monotonic() < lock_stop_deadline_ms(fs) && !fuse_session_exited(fs->fuse)) {
@@ -79,7 +82,12 @@ static void await_leased_locks(uv_timer_t *timer)
 	/* The files are committed and the session is closed in the time of one request. */
 	ending->deadline_ms = loop_now_ms(fs->loop) + fs->options->timeout_ms;
 	uv_timer_start(timer, on_deadline, (uint64_t)fs->options->timeout_ms, 0);
-	file_commit_finished(fs, is_unmounted(fs), on_all_committed, ending);
+	join = join_begin(on_all_committed, ending);
+	join_wait(join);
+	file_before_sync(fs, join_done, join);
+	join_wait(join);
+	file_commit_finished(fs, is_unmounted(fs), join_done, join);
+	join_end(join);
 }
 
 void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data)

@@ -42,10 +42,10 @@ static void want(struct fuse_conn_info *connection, unsigned capability, bool is
 static void on_init(void *data, struct fuse_conn_info *connection)
 {
 	connection->max_write = WRITE_SIZE_MAX;
-	/* ZooKeeper's times are milliseconds; stored ones are nanoseconds. */
-	connection->time_gran = ((struct fs *)data)->options->posix ? 1 : 1000000;
+	connection->time_gran = 1;
 	want(connection, FUSE_CAP_ASYNC_READ, true);
 	want(connection, FUSE_CAP_ATOMIC_O_TRUNC, true);
+	want(connection, FUSE_CAP_DONT_MASK, true); /* see fs/core/birth.h */
 	want(connection, FUSE_CAP_FLOCK_LOCKS, true);
 	want(connection, FUSE_CAP_POSIX_LOCKS, true);
 	/* Without it, a second LOOKUP in a directory waits for the first one, uninterruptibly. */
@@ -160,7 +160,8 @@ static void dispatch(struct fs *fs, const struct fuse_buf *request)
 		log_debug("mount", "the caller of statx is gone: %s", strerror(errno));
 }
 
-/* The result of a request whose trace no handler has taken or ended. libfuse refuses some itself.
+/*
+ * The result of a request whose trace no handler has taken or ended. libfuse refuses some itself.
  */
 static int result_without_request(const struct fs *fs, const struct fuse_in_header *header)
 {

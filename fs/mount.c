@@ -15,6 +15,7 @@
 #include "fs/events/inject.h"
 #include "fs/failover.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/herd.h"
 #include "fs/home.h"
 #include "fs/kernel.h"
@@ -65,7 +66,6 @@ static void on_attached(void *data)
 {
 	struct mount *mount = data;
 	const struct fs_options *options = mount->parts->options;
-	const char *exposure = secure_exposure(options);
 	struct error why;
 
 	if (mount->phase != MOUNT_READY)
@@ -74,8 +74,6 @@ static void on_attached(void *data)
 		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
 		return;
 	}
-	if (exposure)
-		report_warning(mount->parts->report, exposure);
 	report_ready(mount->parts->report);
 	secure_watch_expiry(&mount->secure, &mount->loop);
 	if (mount->fs.session_live)
@@ -196,6 +194,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	refusal_connection_changed(mount->refusal);
 	if (mount->replica)
 		replica_forget_warning(mount->replica);
+	identity_ask(&mount->fs);
 	if (mount->setup == SETUP_WAITING && mount->phase < MOUNT_CLOSING)
 		mount_set_up(mount);
 	znode_probe_limits(&mount->fs);
@@ -540,6 +539,7 @@ static void init_fs(struct mount *mount)
 	node_table_init(fs);
 	fs->files = files_new(fs);
 	predecessors_init(&fs->predecessors);
+	identity_init(&fs->identity, options);
 	fs->contenders = contenders_new(fs, lock_end_lost);
 	fs->wait_max_ms = mountpoint_request_max_ms();
 	fs->change = change_new(fs);
@@ -596,8 +596,11 @@ static void release(struct mount *mount)
 	change_free(fs->change);
 	lock_free_all(fs);
 	contenders_free(fs->contenders);
+	if (fs->files)
+		temporary_free_all(fs);
 	files_free(fs->files);
 	predecessors_release(&fs->predecessors);
+	identity_release(&fs->identity);
 	dir_free_all(fs);
 	virtual_free(fs->virtual);
 	if (fs->fuse)

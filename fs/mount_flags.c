@@ -26,7 +26,7 @@ char *mount_flags_text(const struct fs_options *options)
 	char *result;
 
 	buf_init(&text, 64 << 10);
-	buf_append_text(&text, "nosuid,nodev,subtype=zkfs,fsname=");
+	buf_append_text(&text, "nosuid,nodev,default_permissions,subtype=zkfs,fsname=");
 	for (const char *at = options->fsname; *at; at++) {
 		if (*at == ',' || *at == '\\')
 			buf_append(&text, "\\", 1);
@@ -42,8 +42,6 @@ char *mount_flags_text(const struct fs_options *options)
 		buf_append_text(&text, ",allow_root");
 	if (options->allow_other)
 		buf_append_text(&text, ",allow_other");
-	if (options->default_permissions)
-		buf_append_text(&text, ",default_permissions");
 	result = mem_dup(text.data, text.size);
 	buf_release(&text);
 	return result;

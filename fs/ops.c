@@ -181,10 +181,7 @@ static void op_symlink(fuse_req_t fuse, const char *target, fuse_ino_t parent, c
 {
 	struct node *dir = node_or_refuse(fuse, parent);
 
-	if (dir && !fs_of(fuse)->options->posix)
-		refuse(fuse, EPERM);
-	else if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK) &&
-		 may_write(fuse))
+	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK) && may_write(fuse))
 		namespace_symlink(begin_in_dir(fuse, dir), dir, name, target);
 }
 
@@ -252,12 +249,6 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 	node->is_being_set = true;
 	if (!inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
 		attr_set(begin_on_inode(fuse, node), node, attr, to_set, fi);
-}
-
-/* The kernel asks only without default_permissions. */
-static void op_access(fuse_req_t fuse, fuse_ino_t nodeid, int mask)
-{
-	refuse(fuse, (mask & W_OK) && fs_of(fuse)->is_read_only ? EROFS : 0);
 }
 
 static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void *argument,
@@ -589,7 +580,6 @@ const struct fuse_lowlevel_ops fs_ops = {
 	.readdirplus = op_readdirplus,
 	.releasedir = op_releasedir,
 	.fsyncdir = op_fsyncdir,
-	.access = op_access,
 	.ioctl = op_ioctl,
 	.statfs = op_statfs,
 	.setxattr = op_setxattr,

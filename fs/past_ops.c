@@ -97,14 +97,6 @@ static void op_getattr(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info
 		fs_ops.getattr(fuse, nodeid, fi);
 }
 
-static void op_access(fuse_req_t fuse, fuse_ino_t nodeid, int mask)
-{
-	if (past_owns(nodeid) && (mask & W_OK))
-		answer(fuse, EROFS);
-	else
-		fs_ops.access(fuse, nodeid, mask);
-}
-
 static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void *argument,
 		     struct fuse_file_info *fi, unsigned flags, const void *input,
 		     size_t input_size, size_t output_size)
@@ -315,7 +307,6 @@ void past_ops_install(struct fuse_lowlevel_ops *ops)
 	ops->forget_multi = op_forget_multi;
 	ops->readlink = op_readlink;
 	ops->getattr = op_getattr;
-	ops->access = op_access;
 	ops->ioctl = op_ioctl;
 	ops->statfs = op_statfs;
 	ops->getxattr = op_getxattr;

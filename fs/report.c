@@ -32,14 +32,6 @@ void report_open_log(struct report *report, const char *file)
 		log_warn("mount", "can't write the log file %s: %s", file, strerror(-error));
 }
 
-void report_warning(struct report *report, const char *sentence)
-{
-	report_open_log(report, NULL);
-	log_warn("mount", "%s", sentence);
-	if (report->fd >= 0)
-		fprintf(stderr, "zkfs: warning: %s\n", sentence);
-}
-
 void report_detach(const struct report *report)
 {
 	if (report->fd >= 0)

@@ -20,10 +20,6 @@ void report_init(struct report *report, bool background);
 /* In the background, send the log to syslog from now on, and to file unless that is NULL. */
 void report_open_log(struct report *report, const char *file);
 
-/* Log a warning, and show it on the terminal of the user who mounts. Call it before report_ready.
- */
-void report_warning(struct report *report, const char *sentence);
-
 /*
  * Give up the caller's directory and standard descriptors; the parent then prints the messages.
  * Call it before mounting, because with auto_unmount fusermount3 keeps what it inherits.

@@ -1,7 +1,6 @@
 #include "fs/secure.h"
 
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "src/base/log.h"
 #include "src/client/config_values.h"
@@ -80,22 +79,6 @@ void secure_declare_needs(const struct fs_options *options, struct needs *needs)
 	needs_add(needs, "the private key", options->key);
 	if (options->tls && !options->ca)
 		tls_declare_system_cas(needs);
-}
-
-const char *secure_exposure(const struct fs_options *options)
-{
-	bool has_credentials = options->auth_count > 0 || options->sasl || options->cert;
-	bool is_restricted = options->default_permissions &&
-			     (!(options->dir_mode & S_IXOTH) || !(options->file_mode & S_IROTH));
-
-	if (!has_credentials || !options->allow_other || is_restricted)
-		return NULL;
-	if (options->posix)
-		return "all local users can read what the credentials of this mount can read, "
-		       "unless "
-		       "its mode forbids that; use chmod for private files";
-	return "all local users can read what the credentials of this mount can read; to restrict "
-	       "that, mount with default_permissions and dmode=0700 or fmode=0600";
 }
 
 static void check_expiry(uv_timer_t *timer)

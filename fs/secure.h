@@ -31,7 +31,4 @@ void secure_close(struct secure *secure);
 /* Declares the files that the options name. secure_open checks those of Kerberos. */
 void secure_declare_needs(const struct fs_options *options, struct needs *needs);
 
-/* A warning if other local users can read what only the mount's credentials may; else NULL. */
-const char *secure_exposure(const struct fs_options *options);
-
 #endif

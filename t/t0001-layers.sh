@@ -73,9 +73,10 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 # The mount's modules from the bottom up, each folder before its modules.
 fs_parts='
 core/
-	stored_name name attrs value zkfs_dir announced journal reply znode_fresh znode node
-	listing root protect znode_kind znode_acl znode_proof znode_era znode_limit znode_stale znode_ask
-	znode_shown ahead helper invalidator inval attr_store process birth call credentials
+	stored_name name attrs value zkfs_dir announced journal reply process znode_fresh znode
+	node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
+	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
+	attr_store birth call credentials
 	node_bare node_age place node_znode operands options predecessor retry signals trace
 	request pause znode_live
 events/
@@ -84,7 +85,7 @@ events/
 	compare_names compare former moves change event_line inject_answer inject_follow readers
 file/
 	access commit_state draft content holder opener tether ttl view handle due commit fence
-	commit_send settle owner open create pages sync file
+	commit_send settle temporary owner open create pages sync file
 lock/
 	contender contenders lease lock_lease lock_range lock lock_check lock_holders lock_query
 past/

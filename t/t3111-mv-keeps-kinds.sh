@@ -101,11 +101,11 @@ test_expect_success ZKFSD,VIM 'containers that are files are renamed and edited'
 	test_fails_with 'not permitted' mv m/stay/moved m/.sequential/q-
 EOT
 
-test_expect_success 'an ephemeral stays one on an existing file and in a sequence' - <<\EOT
+test_expect_success 'a value that was prepared in an ephemeral lasts in an existing file and in a queue' - <<\EOT
 	echo old | tee m/.ephemeral/g m/.ephemeral/h m/existing && mkdir m/members &&
-	mv m/g m/existing && test "$(zk stat /existing ephemeralOwner)" != 0 &&
+	mv m/g m/existing && test "$(zk stat /existing ephemeralOwner)" = 0 &&
 	mv m/h m/members/.sequential/m- &&
-	test "$(zk stat /members/m-0000000000 ephemeralOwner)" != 0
+	test "$(zk stat /members/m-0000000000 ephemeralOwner)" = 0
 EOT
 
 test_expect_success 'with the option ephemeral, a link to a file with a TTL has that TTL' - <<\EOT
@@ -118,7 +118,7 @@ test_expect_success '.data cannot take a lifetime' - <<\EOT
 EOT
 
 test_expect_success 'renamed queues go on counting, and keep their mtime' - <<\EOT
-	mkdir -p m/queues/deep && queue /queues 5 2 && queue /queues/deep/long 1500 1 &&
+	mkdir -m 775 m/queues m/queues/deep && queue /queues 5 2 && queue /queues/deep/long 1500 1 &&
 	queue /queues/deep/empty 7 0 && sync m && touch -d @1000 m/queues &&
 	mv m/queues m/renamed && sync m && test_equal 1000 "$(stat -c %Y m/renamed)" &&
 	next_is 7 /renamed && next_is 1500 /renamed/deep/long && next_is 7 /renamed/deep/empty

@@ -81,7 +81,7 @@ EOT
 
 test_expect_success 'a file that fits into no multi keeps its TTL' - <<\EOT
 	long=$(printf %0250d 0) &&
-	head -c 1048150 /dev/zero | tee m/plain >m/.ttl=600/timed &&
+	head -c 1048250 /dev/zero | tee m/plain >m/.ttl=600/timed &&
 	is_left_to_copy m/plain m/$long && test_fails_with 'not permitted' mv m/timed m/$long
 EOT
 

@@ -2,9 +2,12 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
+#include "fs/core/privacy.h"
+#include "fs/core/privacy_walk.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "src/base/log.h"
@@ -27,6 +30,10 @@ struct store {
 	/* The cversion of a directory after the notices of failed tries, and before the first. */
 	int32_t noticed_cversion;
 	int32_t first_cversion;
+	bool is_before_write; /* the cache answers at once, so the setACL is sent first */
+	bool must_walk;       /* below a directory, which has become private or is no longer */
+	bool is_private;
+	mode_t old_mode;
 	/* The try under way: */
 	char *path;
 	zxid_t czxid;
@@ -36,6 +43,8 @@ struct store {
 	unsigned pending;
 	bool notices_in_parent;
 	bool must_retry;
+	bool is_dispensable; /* a refusal is ignored */
+	bool changes_perms;
 	int error;
 };
 
@@ -55,13 +64,38 @@ static void answer(struct store *store, int error)
 		then(store->data, error);
 }
 
-static void finish(struct store *store, int error)
+static void end(void *data, int error)
 {
+	struct store *store = data;
+
 	answer(store, error);
 	node_drop(store->fs, store->node);
 	buf_release(&store->memory);
 	free(store->path);
 	free(store);
+}
+
+static void warn_of_skip(struct store *store)
+{
+	if (!store->fs->warned_of_skip)
+		log_warn("attributes",
+			 "%s keeps its time and mode, because its ACL gives this mount no admin "
+			 "permission. This is logged once",
+			 store->path);
+	store->fs->warned_of_skip = true;
+}
+
+static void finish(struct store *store, int error)
+{
+	if (error == EACCES && store->is_dispensable) {
+		warn_of_skip(store);
+		end(store, 0);
+	} else if (!error && store->must_walk) {
+		privacy_walk(store->fs, path_of(store), store->is_private, store->old_mode, end,
+			     store);
+	} else {
+		end(store, error);
+	}
 }
 
 static void one_less(struct store *store)
@@ -121,7 +155,7 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 {
 	struct node *node = store->node;
 	bool sets_time = (store->change.attrs.has & ATTRS_MTIME) && !store->change.mzxid &&
-			 !store->change.is_stamped;
+			 !store->change.precedes_write;
 	struct zk_stat stat;
 
 	node->attrs = store->attrs;
@@ -138,6 +172,8 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 	if (node->creator.aversion + 1LL == stat.aversion)
 		node->creator.aversion = stat.aversion;
 	znode_acl_set(store->fs, path_of(store), &store->acls, &stat);
+	if (store->changes_perms && store->attrs.is_protected)
+		znode_doubt(store->fs, path_of(store));
 	/* The stamp was made for a version that another client had replaced already. */
 	store->must_retry =
 		sets_time && store->tries + 1 < STORE_TRIES_MAX &&
@@ -176,7 +212,6 @@ static void send_all(struct store *store, const struct znode *znode)
 	int error;
 
 	store->czxid = znode->stat.czxid;
-	store->acls = attrs_join(&znode->acl.list, &store->attrs, &store->memory);
 	zk_request_set_acl(&request, path_of(store), &store->acls, znode->stat.aversion);
 	zk_request_expect(&request, path_of(store), store->czxid);
 	/* After a lost connection the path may name another znode, with the same aversion. */
@@ -188,6 +223,10 @@ static void send_all(struct store *store, const struct znode *znode)
 		return;
 	}
 	store->pending = 1;
+	if (store->is_before_write) {
+		store->is_before_write = false;
+		return;
+	}
 	store->notices_in_parent = !node_is_root(store->node) &&
 				   (store->change.follows_mv || znode->stat.ephemeral_owner ||
 				    znode_kind(znode, znode->stat.czxid).is_container);
@@ -221,6 +260,42 @@ static struct attrs attrs_in_effect(struct store *store, const struct znode *zno
 	return is_dir ? node_attrs_to_keep(znode, true) : attrs;
 }
 
+/*
+ * Whether a change sets nothing but a time, and the mode of an ordinary umask where none is stored.
+ */
+static bool is_dispensable(const struct attrs *before, const struct attrs *shown,
+			   const struct attrs *change)
+{
+	unsigned changed = attrs_differences(shown, change) & change->has & ATTRS_ACCESS;
+
+	if (changed == ATTRS_MODE && !before->has)
+		return (change->mode & ~(mode_t)S_IWGRP) == attrs_usual_mode(shown->type);
+	return !changed && !attrs_are_private(&(struct attrs){
+				   .has = change->has, .type = shown->type, .mode = change->mode});
+}
+
+/* Only a chmod decides anew whether the ACL is narrowed. */
+static void choose_acls(struct store *store, const struct znode *znode, bool sets_mode)
+{
+	const struct fs *fs = store->fs;
+	const struct zk_acl *holder = sets_mode ? identity_entry(&fs->identity) : NULL;
+	bool was_narrowed = znode->attrs.narrowing.world_perms;
+	bool has_private_mode = attrs_are_private(&store->attrs);
+
+	store->is_private = sets_mode ? has_private_mode || privacy_is_inside(fs, path_of(store))
+				      : was_narrowed;
+	store->acls = privacy_apply(fs->options, holder, &znode->acl.list, &store->attrs,
+				    store->is_private,
+				    (int32_t)((uint32_t)znode->stat.aversion + 1), &store->memory);
+	store->changes_perms = !protect_is_same(&store->acls, &znode->acl.list);
+	if (!sets_mode || !node_is_dir(store->node))
+		return;
+	if (store->is_private)
+		store->must_walk = holder && has_private_mode;
+	else
+		store->must_walk |= was_narrowed || (holder && attrs_are_private(&znode->attrs));
+}
+
 /* False: the znode has them already. */
 static bool choose_attrs(struct store *store, const struct znode *znode)
 {
@@ -228,26 +303,31 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 	struct attrs before = attrs_in_effect(store, znode);
 	struct attrs change = store->change.attrs;
 	struct attrs shown = attrs_shown(&before, node_type(node), store->fs->options);
+	bool differs;
 
 	if (store->change.mzxid && store->change.mzxid != znode->stat.mzxid)
 		change.has &= ~(unsigned)ATTRS_MTIME;
-	if (store->change.follows_mv && store->change.aversion != znode->stat.aversion)
-		change.has &= ATTRS_MTIME & ~before.has;
-	store->attrs = before;
-	/* A mode means nothing without its owner, and the defaults differ from mount to mount. */
-	if (change.has & ATTRS_ACCESS)
-		attrs_merge(&store->attrs, &shown);
-	attrs_merge(&store->attrs, &change);
+	if (store->change.follows_mv)
+		change.has &= store->change.aversion == znode->stat.aversion
+				      ? ATTRS_MTIME
+				      : ATTRS_MTIME & ~before.has;
+	store->is_dispensable =
+		!store->change.clears_setuid && is_dispensable(&before, &shown, &change);
+	store->attrs = attrs_after(&before, &change, node_type(node), store->fs->options);
 	if (store->change.clears_setuid)
 		store->attrs.mode = attrs_without_setuid(store->attrs.mode);
-	if (!attrs_differences(&store->attrs, &before) && store->tries == 0 &&
-	    !znode->attrs_are_lost)
-		return false;
-	if (!store->change.is_stamped)
+	differs = attrs_differences(&store->attrs, &before) || znode->attrs_are_lost ||
+		  (store->tries > 0 && store->attrs.has);
+	if (store->tries == 0)
+		store->old_mode = attrs_are_private(&shown) ? 0755 : shown.mode;
+	if (!store->change.precedes_write)
 		attrs_stamp(&store->attrs, &znode->stat, node_is_dir(node));
-	store->attrs.has |= ATTRS_CTIME;
-	store->attrs.ctime_ms = msec_wall();
-	return true;
+	if (store->attrs.has) {
+		store->attrs.has |= ATTRS_CTIME;
+		store->attrs.ctime_ms = msec_wall();
+	}
+	choose_acls(store, znode, change.has & ATTRS_MODE);
+	return differs || store->changes_perms;
 }
 
 /* No watch reports another client's setACL, so the cache can be outdated. */
@@ -310,5 +390,7 @@ void attr_store(struct fs *fs, struct node *node, const struct attr_change *chan
 		.fs = fs, .node = node, .change = *change, .then = then, .data = data};
 	buf_init(&store->memory, SIZE_MAX); /* a reply bounds it */
 	node_hold(node);
+	store->is_before_write =
+		change->precedes_write && znode_peek_shown(fs, bytes_of_text(node->path));
 	begin(store);
 }

@@ -10,7 +10,11 @@
  *	multi     the notice (src/zk/rename_marker.h), because no watch reports a setACL
  *	exists    only fills the cache for the caller's next step
  *
- * Nothing is changed if the znode has these attributes already.
+ * Nothing is changed if the znode has these attributes already. A mode also narrows or widens the
+ * ACL (fs/core/privacy.h), and that of a directory the ACLs below it.
+ *
+ * Programs copy times and ordinary modes without being asked to, and must work without the admin
+ * permission. So a refusal of such a change is ignored, and logged once.
  */
 struct attr_change {
 	struct attrs attrs;   /* the fields to set */
@@ -20,7 +24,10 @@ struct attr_change {
 	bool distrusts_cache; /* only the server can tell that there is nothing to change */
 	uid_t owner; /* unless 0, the change fails with EPERM if the znode has another owner */
 	bool clears_setuid; /* in the mode that results */
-	bool is_stamped;    /* by the caller, for a write that is under way */
+	/*
+	 * A write follows at once. The caller has stamped the mtime, and its event is the notice.
+	 */
+	bool precedes_write;
 };
 
 /* then gets 0 or an errno. With EIO the outcome is unknown, which has been logged. */

@@ -54,24 +54,76 @@ static mode_t stored_mode_as(const struct attrs *stored, enum attrs_type type)
 	return (stored->mode & 0777) | (stored->mode & 0444) >> 2;
 }
 
+static mode_t default_mode(const struct attrs *stored, enum attrs_type type,
+			   const struct fs_options *options)
+{
+	if (type != ATTRS_DIR)
+		return stored->is_protected && !options->has_file_mode ? 0600 : options->file_mode;
+	return stored->is_protected && !stored->is_root && !options->has_dir_mode
+		       ? 0700
+		       : options->dir_mode;
+}
+
 struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 			 const struct fs_options *options)
 {
-	struct attrs shown = {
+	return (struct attrs){
 		.has = ATTRS_ACCESS,
 		.type = type,
-		.mode = type == ATTRS_DIR ? options->dir_mode : options->file_mode,
-		.uid = options->uid,
-		.gid = options->gid,
+		.mode = stored->has & ATTRS_MODE ? stored_mode_as(stored, type)
+						 : default_mode(stored, type, options),
+		.uid = stored->has & ATTRS_UID ? stored->uid : options->uid,
+		.gid = stored->has & ATTRS_GID ? stored->gid : options->gid,
 	};
+}
 
-	if (stored->has & ATTRS_MODE)
-		shown.mode = stored_mode_as(stored, type) & (options->posix ? 07777 : shown.mode);
-	if (options->posix && (stored->has & ATTRS_UID))
-		shown.uid = stored->uid;
-	if (options->posix && (stored->has & ATTRS_GID))
-		shown.gid = stored->gid;
-	return shown;
+bool attrs_are_shown_alike(const struct attrs *a, const struct attrs *b)
+{
+	return !(attrs_differences(a, b) & ATTRS_ACCESS) &&
+	       (a->is_protected == b->is_protected || (a->has & ATTRS_MODE));
+}
+
+mode_t attrs_usual_mode(enum attrs_type type)
+{
+	return type == ATTRS_DIR ? 0755 : 0644;
+}
+
+bool attrs_are_private(const struct attrs *attrs)
+{
+	mode_t needed = attrs->type == ATTRS_DIR ? S_IROTH | S_IXOTH : S_IROTH;
+
+	return (attrs->has & ATTRS_MODE) && (attrs->mode & needed) != needed;
+}
+
+bool attrs_are_blank(const struct attrs *attrs)
+{
+	return !attrs->has && !attrs->narrowing.world_perms && !attrs->is_protected;
+}
+
+/* An unusual mode is stored even if this mount shows it anyway, because other mounts may not. */
+static bool needs_entry(const struct attrs *shown, const struct attrs *change)
+{
+	if (shown->type == ATTRS_LINK ||
+	    (attrs_differences(shown, change) & change->has & ATTRS_ACCESS))
+		return true;
+	if ((change->has & ATTRS_MODE) && change->mode != attrs_usual_mode(shown->type))
+		return true;
+	return (change->has & ATTRS_MTIME) && shown->type != ATTRS_DIR;
+}
+
+struct attrs attrs_after(const struct attrs *stored, const struct attrs *change,
+			 enum attrs_type type, const struct fs_options *options)
+{
+	struct attrs shown = attrs_shown(stored, type, options);
+	struct attrs after = *stored;
+
+	if (!stored->has && !needs_entry(&shown, change))
+		return after;
+	/* A mode means nothing without its owner, and the defaults differ from mount to mount. */
+	if (change->has & ATTRS_ACCESS)
+		attrs_merge(&after, &shown);
+	attrs_merge(&after, change);
+	return after;
 }
 
 mode_t attrs_without_setuid(mode_t mode)

@@ -16,11 +16,30 @@ void attrs_merge(struct attrs *attrs, const struct attrs *from);
 unsigned attrs_differences(const struct attrs *a, const struct attrs *b);
 
 /*
- * The ATTRS_ACCESS fields that a mount shows for something of that type. Without the option posix,
- * they are those of the options, less the permissions that a stored mode lacks.
+ * The ATTRS_ACCESS fields that a mount shows for something of that type. Without a stored mode, a
+ * protected znode is private, unless it is the root or an option has set the mode.
  */
 struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 			 const struct fs_options *options);
+/* Whether all mounts show the same type, mode, owner and group for both. */
+bool attrs_are_shown_alike(const struct attrs *a, const struct attrs *b);
+
+/* The mode that the umask 022 gives, and that mounts without options show. */
+mode_t attrs_usual_mode(enum attrs_type type);
+/*
+ * Whether the mode keeps other users from reading a file, or from listing or entering a directory.
+ */
+bool attrs_are_private(const struct attrs *attrs);
+/* Whether they tell nothing but what holds for an open znode without an entry. */
+bool attrs_are_blank(const struct attrs *attrs);
+
+/*
+ * Return what is stored after a change. Other clients see the entry in the ACL, so a znode gets one
+ * only if the result differs from what is shown without it. The time of a directory does not count.
+ * An entry is never removed, because other mounts would take that for a loss (znode_acl.c).
+ */
+struct attrs attrs_after(const struct attrs *stored, const struct attrs *change,
+			 enum attrs_type type, const struct fs_options *options);
 
 /* The mode that remains after a write by a user other than root. */
 mode_t attrs_without_setuid(mode_t mode);

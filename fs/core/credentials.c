@@ -33,7 +33,7 @@ struct caller_credentials *credentials_new(const struct request *request)
 	struct caller_credentials *credentials;
 	int capacity = GROUPS_USUAL;
 
-	if (request->caller.user == 0 || !request->fs->options->default_permissions)
+	if (request->caller.user == 0)
 		return NULL;
 	while ((credentials = read_groups(request, capacity))->group_count > capacity) {
 		capacity = credentials->group_count;
@@ -61,8 +61,7 @@ bool credentials_permit(const struct caller_credentials *credentials, const stru
 {
 	struct attrs shown;
 
-	/* Without stored modes, all inodes have the mode that the kernel has checked. */
-	if (!credentials || (!credentials->options->posix && !(stored->has & ATTRS_MODE)))
+	if (!credentials)
 		return true;
 	shown = attrs_shown(stored, type, credentials->options);
 	if (shown.uid == credentials->caller.user)

@@ -7,6 +7,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fs/core/ahead.h"
+#include "fs/core/identity.h"
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
@@ -92,6 +93,7 @@ struct fs {
 	struct incidents incidents;
 	struct node_table nodes;
 	struct predecessors predecessors;
+	struct identity identity;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */
 	struct change *change;
@@ -133,7 +135,8 @@ struct fs {
 	bool is_stopping;  /* the mount leases no more locks: fs/ending.h */
 	msec_t stop_ms;    /* since when */
 	bool closing;      /* the mount accepts no more writes or locks */
-	bool warned_of_chmod;      /* that it has no effect without the option posix */
+	bool warned_of_inheritance; /* of an ACL with masked digests */
+	bool warned_of_skip;       /* of a time or mode that an ACL refuses: fs/core/attr_store.h */
 	bool warned_of_link;       /* that it fails without the option link=copy */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */

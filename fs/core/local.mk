@@ -8,6 +8,7 @@ fs_libfs_a_SOURCES += \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
 	%D%/helper.c %D%/helper.h \
+	%D%/identity.c %D%/identity.h \
 	%D%/incidents.h \
 	%D%/inval.c %D%/inval.h \
 	%D%/invalidator.c %D%/invalidator.h \
@@ -24,6 +25,8 @@ fs_libfs_a_SOURCES += \
 	%D%/pause.c %D%/pause.h \
 	%D%/place.c %D%/place.h \
 	%D%/predecessor.c %D%/predecessor.h \
+	%D%/privacy.c %D%/privacy.h \
+	%D%/privacy_walk.c %D%/privacy_walk.h \
 	%D%/process.c %D%/process.h \
 	%D%/protect.c %D%/protect.h \
 	%D%/reply.c %D%/reply.h \

@@ -254,8 +254,7 @@ static struct node *make_node(struct fs *fs, uint64_t nodeid, enum node_kind kin
 		node->attrs = node->znode->attrs;
 	if (kind == NODE_FILE && czxid && node->znode) {
 		node->ino = node_ino_of_znode(node->znode, path, czxid);
-		node->is_link =
-			node->znode->stat.czxid == czxid && node_shows_link(fs, node->znode);
+		node->is_link = node->znode->stat.czxid == czxid && node_shows_link(node->znode);
 	}
 	node->is_empty_dir = kind == NODE_DIR && znode_is_empty_dir(fs, node->znode);
 	return node;
@@ -443,9 +442,9 @@ enum attrs_type node_type(const struct node *node)
 	return node_is_dir(node) ? ATTRS_DIR : ATTRS_FILE;
 }
 
-bool node_shows_link(const struct fs *fs, const struct znode *znode)
+bool node_shows_link(const struct znode *znode)
 {
-	return fs->options->posix && attrs_show_link(&znode->attrs, &znode->stat);
+	return attrs_show_link(&znode->attrs, &znode->stat);
 }
 
 struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX])
@@ -455,6 +454,15 @@ struct bytes node_local_target(char ret_target[NODE_LOCAL_SIZE_MAX])
 	(void)gethostname(host, sizeof(host)); /* it fails only if the name does not fit */
 	(void)snprintf(ret_target, NODE_LOCAL_SIZE_MAX, "../nodes/%s", host);
 	return bytes_of_text(ret_target);
+}
+
+bool node_is_created_by(const struct node *node, const struct viewer *caller)
+{
+	const struct creator *creator = &node->creator;
+
+	return creator->czxid != 0 && creator->czxid == node->czxid &&
+	       creator->aversion >= node->stat.aversion &&
+	       viewer_is_same_process(&creator->caller, caller);
 }
 
 bool node_has_znode(const struct node *node)
@@ -523,6 +531,8 @@ struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir)
 {
 	struct attrs attrs = znode->attrs;
 
+	if (!attrs.has)
+		return attrs;
 	if (!attrs_mtime_holds(&attrs, bytes_of_text(znode->path), &znode->stat, is_dir))
 		attrs.mtime = time_of(changed_ms(is_dir ? znode : NULL, &znode->stat, &attrs),
 				      is_dir ? (uint32_t)znode->stat.cversion : 0);
@@ -565,7 +575,7 @@ static struct attrs stored_for(const struct fs *fs, const struct node *node)
 	attrs_merge(&attrs, &node->due);
 	if (node->loses_setuid)
 		attrs.mode = attrs_without_setuid(attrs.mode);
-	if (dir || node->kind == NODE_DATA || !fs->options->posix)
+	if (dir || node->kind == NODE_DATA)
 		attrs.has &= ATTRS_ACCESS;
 	return attrs;
 }
@@ -611,7 +621,8 @@ void node_take_stat(struct node *node, const struct znode *znode)
 
 void node_lend_attrs(struct node *node)
 {
-	if (!node->znode || node->znode->attrs_czxid >= node->czxid || !node->attrs.has)
+	if (!node->znode || node->znode->attrs_czxid >= node->czxid ||
+	    attrs_are_blank(&node->attrs))
 		return;
 	node->znode->attrs = node->attrs;
 	node->znode->attrs_czxid = node->czxid;

@@ -70,11 +70,14 @@ struct create_mode {
 	int64_t ttl_ms; /* 0: none */
 };
 
-/* The caller that has created a file with the default ACL and lifetime: see fs/names/edit.h. */
+/* The caller that has created a znode through this mount. */
 struct creator {
 	struct viewer caller;
-	zxid_t czxid;     /* 0: there is no such caller */
-	int32_t aversion; /* the last one that is known to have the default permissions */
+	zxid_t czxid;      /* 0: there is no such caller */
+	int32_t aversion;  /* the last one that is known to have the first permissions */
+	bool is_default;   /* a file has the default ACL and lifetime: see fs/names/edit.h */
+	bool is_successor; /* it has those of a predecessor */
+	bool is_mkstemp;   /* it was created as mkstemp(3) does: see fs/file/temporary.h */
 };
 
 /* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */
@@ -283,10 +286,12 @@ bool node_is_dir(const struct node *node);
 enum attrs_type node_type(const struct node *node);
 bool node_is_root(const struct node *node);
 /* Whether the kind of node shows a znode. */
+/* Whether the caller's process has created its znode, and nobody else has set the ACL since. */
+bool node_is_created_by(const struct node *node, const struct viewer *caller);
 bool node_has_znode(const struct node *node);
 
 /* Whether a znode that is not shown as a directory is shown as a symbolic link. */
-bool node_shows_link(const struct fs *fs, const struct znode *znode);
+bool node_shows_link(const struct znode *znode);
 
 /* The target of .zkfs/local. The result points into ret_target. */
 enum { NODE_LOCAL_SIZE_MAX = 80 };
@@ -301,7 +306,7 @@ void node_take_stat(struct node *node, const struct znode *znode);
  */
 void node_lend_attrs(struct node *node);
 
-/* The stored attributes of a znode, with the mtime that is shown for it now, but no stamp. */
+/* The stored attributes of a znode. If it has any, they get its present mtime, but no stamp. */
 struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir);
 
 /* The inode number of a thing that has no node yet: readdir and stat must agree. */

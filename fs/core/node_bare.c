@@ -112,7 +112,8 @@ bool node_strip(struct fs *fs, struct node *node)
 	if (!fits(node))
 		return false;
 	keeps_entry = needs_entry(fs, node);
-	has_extra = keeps_entry || node->attrs.has || node->creator.czxid || node->listed_ms;
+	has_extra = keeps_entry || !attrs_are_blank(&node->attrs) || node->creator.czxid ||
+		    node->listed_ms;
 	bare = mem_alloc(bare_size(has_extra, path_size));
 	*bare = (struct bare){
 		.slot.is_bare = true,

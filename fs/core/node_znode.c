@@ -22,7 +22,7 @@ static void check_node(struct fs *fs, struct node *node, const struct znode *zno
 	/* A znode that was created again elsewhere is not the one that the handles have open. */
 	bool is_other = node->czxid && node->czxid != znode->stat.czxid;
 	/* Another client's setACL can turn a link into a file, or a file into a link. */
-	bool is_relinked = node->kind == NODE_FILE && node->is_link != node_shows_link(fs, znode);
+	bool is_relinked = node->kind == NODE_FILE && node->is_link != node_shows_link(znode);
 
 	node_hold(node);
 	if (is_other || is_relinked)
@@ -57,10 +57,8 @@ static void drop_name(struct fs *fs, struct node *parent, struct bytes path)
 		return;
 	place_shown_name(fs, path, shown);
 	inval_entry(fs, parent->nodeid, shown);
-	if (fs->options->default_permissions) {
-		parent->stale_until = inval_queued_count(fs);
-		inval_inode(fs, parent->nodeid);
-	}
+	parent->stale_until = inval_queued_count(fs);
+	inval_inode(fs, parent->nodeid);
 }
 
 void node_retyped(struct fs *fs, struct bytes path)

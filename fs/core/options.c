@@ -53,12 +53,10 @@ static const char usage[] =
 	"  watch=auto|tree|nodes  one recursive watch, or one per znode (default auto)\n"
 	"\n"
 	"Mount options for files:\n"
-	"  posix                  store modes, owners and times; allow symbolic links\n"
 	"  uid=USER, gid=GROUP    owner and group of znodes that have none stored\n"
 	"  fmode=OCTAL            mode of files that have none stored (default 0644)\n"
 	"  dmode=OCTAL            mode of directories that have none (default 0755)\n"
-	"  acl=ACL                ACL of new znodes (default world:anyone:cdrwa;\n"
-	"                         with posix, the ACL of the directory)\n"
+	"  acl=ACL                ACL of new znodes (default: that of the directory)\n"
 	"  link=copy              let link(2) copy the file, instead of failing\n"
 	"  ephemeral              create files as ephemeral znodes\n"
 	"  emptydir               show empty znodes without children as directories\n"
@@ -73,7 +71,6 @@ static const char usage[] =
 	"                         follow symbolic links (default), or refuse to\n"
 	"  allow_other            let all users use the mount (default for root)\n"
 	"  allow_root             let only the mounting user and root use it\n"
-	"  default_permissions    let the kernel check modes (default for root)\n"
 	"  public                 open a private server's port to all local users\n"
 	"\n"
 	"Mount options for authentication and encryption:\n"
@@ -100,12 +97,43 @@ static const char usage[] =
 
 /* Options of mount(8) and fstab that are for others, or that hold anyway. */
 static const char *const ignored_options[] = {
-	"defaults",   "_netdev",     "nofail",        "noauto",   "auto",       "user",
-	"nouser",     "users",       "nousers",       "owner",    "noowner",    "group",
-	"nogroup",    "atime",       "noatime",       "relatime", "norelatime", "diratime",
-	"nodiratime", "strictatime", "nostrictatime", "lazytime", "nolazytime", "dirsync",
-	"iversion",   "noiversion",  "mand",          "nomand",   "nodev",      "nosuid",
-	"suid",       "dev",         "silent",        "loud",     "seclabel",
+	"defaults",
+	"_netdev",
+	"nofail",
+	"noauto",
+	"auto",
+	"user",
+	"nouser",
+	"users",
+	"nousers",
+	"owner",
+	"noowner",
+	"group",
+	"nogroup",
+	"atime",
+	"noatime",
+	"relatime",
+	"norelatime",
+	"diratime",
+	"nodiratime",
+	"strictatime",
+	"nostrictatime",
+	"lazytime",
+	"nolazytime",
+	"dirsync",
+	"iversion",
+	"noiversion",
+	"mand",
+	"nomand",
+	"nodev",
+	"nosuid",
+	"suid",
+	"dev",
+	"silent",
+	"loud",
+	"seclabel",
+	"posix",
+	"default_permissions",
 };
 
 /* The same by their beginnings. A remount passes on what the kernel lists of a FUSE mount. */
@@ -231,11 +259,13 @@ static bool set_mode(const char *value, mode_t *ret_mode)
 
 static bool set_file_mode(struct fs_options *options, const char *value)
 {
+	options->has_file_mode = true;
 	return set_mode(value, &options->file_mode);
 }
 
 static bool set_dir_mode(struct fs_options *options, const char *value)
 {
+	options->has_dir_mode = true;
 	return set_mode(value, &options->dir_mode);
 }
 
@@ -478,9 +508,7 @@ static const struct flag_option {
 	{"allow_root", offsetof(struct fs_options, allow_root), true},
 	{"ephemeral", offsetof(struct fs_options, ephemeral), true},
 	{"emptydir", offsetof(struct fs_options, emptydir), true},
-	{"posix", offsetof(struct fs_options, posix), true},
 	{"allow_other", offsetof(struct fs_options, has_allow_other), true},
-	{"default_permissions", offsetof(struct fs_options, default_permissions), true},
 	{"noinotify", offsetof(struct fs_options, inotify), false},
 	{"hard", offsetof(struct fs_options, hard), true},
 	{"soft", offsetof(struct fs_options, hard), false},
@@ -618,7 +646,6 @@ static void set_defaults(struct fs_options *options)
 		.gid = getegid(),
 		.file_mode = 0644,
 		.dir_mode = 0755,
-		.default_permissions = geteuid() == 0,
 		.inotify = true,
 		.jaas_section = "Client",
 		.log_level = LOG_LEVEL_INFO,
@@ -742,7 +769,6 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 	for (size_t i = 0; i < list_count && status == FS_EXIT_OK; i++)
 		status = apply_option_list(options, lists[i], sloppy, ret_error);
 	options->allow_other = !options->allow_root && (options->has_allow_other || geteuid() == 0);
-	options->default_permissions |= options->posix; /* the kernel enforces the modes */
 	return status ? status : take_operands(options, argc - optind, argv + optind, ret_error);
 }
 

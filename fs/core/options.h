@@ -32,7 +32,6 @@ struct fs_options {
 	int32_t timeout_ms;
 	bool ephemeral;
 	bool emptydir; /* znodes that are empty, as programs make directories, are shown as such */
-	bool posix;    /* modes, owners, times and symbolic links are stored: fs/core/attrs.h */
 	bool link_copies; /* link=copy: fs/names/link_copy.h */
 	bool sync;
 	bool read_only;
@@ -43,20 +42,22 @@ struct fs_options {
 	gid_t gid;
 	mode_t file_mode;
 	mode_t dir_mode;
+	bool has_file_mode; /* fmode= was given */
+	bool has_dir_mode;
 	bool allow_other;
 	bool has_allow_other; /* The option was given. */
 	bool allow_root;      /* it excludes allow_other */
 	bool auto_unmount;
 	bool noexec;
 	bool nosymfollow;
-	bool remount; /* change the mount at dir; source is not looked at */
-	bool default_permissions;
+	bool remount;          /* change the mount at dir; source is not looked at */
 	size_t jute_maxbuffer; /* 0: not given */
 	int64_t cache_size;    /* in bytes: fs/memory.h */
 	enum fs_watch watch;
 	bool inotify;
 	enum log_level log_level;
-	/* TLS, and its files; NULL: the system's authorities, no certificate, the key is in cert.
+	/*
+	 * TLS, and its files; NULL: the system's authorities, no certificate, the key is in cert.
 	 */
 	bool tls;
 	char *ca;

@@ -110,7 +110,7 @@ static void search_list(struct fs *fs, struct node *dir, const char *shown, plac
 
 static int place_in_zkfs(const struct fs *fs, const char *shown, struct place *ret_place)
 {
-	const struct zkfs_entry *entry = zkfs_entry_of_name(fs, shown);
+	const struct zkfs_entry *entry = zkfs_entry_of_name(shown);
 
 	if (!entry)
 		return ENOENT;

@@ -1,6 +1,7 @@
 #ifndef FS_PROCESS_H
 #define FS_PROCESS_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 /* FUSE names a caller by its thread ID. /proc shows its process, but only until the thread ends. */
@@ -23,6 +24,7 @@ struct viewer {
 	pid_t process; /* set by viewer_resolve; 0: not known */
 	uid_t user;
 	gid_t group;
+	uint16_t umask;   /* only in a request that creates something */
 	bool is_notifier; /* fs/events/notifier.h */
 };
 

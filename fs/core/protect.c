@@ -64,60 +64,37 @@ bool protect_allows(const struct zk_acls *source, const struct zk_acls *target)
 	return true;
 }
 
-static int32_t perms_within(const struct zk_acl *acl, const struct zk_acls *limit)
-{
-	return acl->perms & (protect_perms_of_world(limit) | perms_of(limit, acl->scheme, acl->id));
-}
-
 bool protect_allows_copy(const struct zk_acls *source, const struct zk_acls *copy)
 {
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(copy, &at, &acl);) {
-		if (!bytes_equal_text(acl.scheme, "auth") &&
-		    perms_within(&acl, source) != acl.perms)
+		int32_t allowed =
+			protect_perms_of_world(source) | perms_of(source, acl.scheme, acl.id);
+
+		if (!bytes_equal_text(acl.scheme, "auth") && (acl.perms & ~allowed))
 			return false;
 	}
 	return protect_allows(source, copy);
 }
 
-bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit)
+static bool next_permission(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl)
 {
-	struct zk_acl acl;
+	while (zk_acls_next(acls, at, ret_acl))
+		if (!attrs_is_entry(ret_acl))
+			return true;
+	return false;
+}
 
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (perms_within(&acl, limit) != acl.perms)
+bool protect_is_same(const struct zk_acls *acls, const struct zk_acls *other)
+{
+	struct zk_acl acl, other_acl;
+	size_t other_at = 0;
+
+	for (size_t at = 0; next_permission(acls, &at, &acl);)
+		if (!next_permission(other, &other_at, &other_acl) ||
+		    acl.perms != other_acl.perms || !bytes_equal(acl.scheme, other_acl.scheme) ||
+		    !bytes_equal(acl.id, other_acl.id))
 			return false;
-	}
-	return true;
-}
-
-struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
-			     int32_t own_limit, struct buf *memory)
-{
-	struct zk_acl acl;
-	int32_t count = 0;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		acl.perms &= bytes_equal_text(acl.scheme, "auth") ? own_limit
-								  : perms_within(&acl, limit);
-		if (acl.perms == 0)
-			continue;
-		zk_acl_write(memory, &acl);
-		count++;
-	}
-	return (struct zk_acls){count, buf_bytes(memory)};
-}
-
-struct zk_acls protect_common(const struct zk_acls *acls, int32_t own_perms,
-			      const struct zk_acls *other, struct buf *memory)
-{
-	struct zk_acl own = {.scheme = bytes_of_text("auth"), .id = bytes_of("", 0)};
-	struct zk_acls common = protect_limit(acls, other, 0, memory);
-
-	own.perms = own_perms & perms_of(other, own.scheme, own.id);
-	if (own.perms == 0)
-		return common;
-	zk_acl_write(memory, &own);
-	return (struct zk_acls){common.count + 1, buf_bytes(memory)};
+	return !next_permission(other, &other_at, &other_acl);
 }

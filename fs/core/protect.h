@@ -27,19 +27,7 @@ bool protect_allows(const struct zk_acls *source, const struct zk_acls *target);
 /* Return whether the ACL copy permits nobody but this session more than source does. */
 bool protect_allows_copy(const struct zk_acls *source, const struct zk_acls *copy);
 
-/* Return whether acls permits nobody more than limit does. */
-bool protect_is_within(const struct zk_acls *acls, const struct zk_acls *limit);
-/*
- * Return acls without what exceeds limit, or own_limit for the scheme "auth". The result points
- * into memory, which must be empty.
- */
-struct zk_acls protect_limit(const struct zk_acls *acls, const struct zk_acls *limit,
-			     int32_t own_limit, struct buf *memory);
-/*
- * Return what both ACLs permit, in the same way. Only other can have the scheme "auth", and acls
- * permits this session own_perms.
- */
-struct zk_acls protect_common(const struct zk_acls *acls, int32_t own_perms,
-			      const struct zk_acls *other, struct buf *memory);
+/* Return whether both have the same entries, apart from that of the stored attributes. */
+bool protect_is_same(const struct zk_acls *acls, const struct zk_acls *other);
 
 #endif

@@ -170,8 +170,10 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 	request->fuse = fuse;
 	request->trace = fs->trace;
 	fs->trace = NULL;
-	request->caller = (struct viewer){
-		.thread = context->pid, .user = context->uid, .group = context->gid};
+	request->caller = (struct viewer){.thread = context->pid,
+					  .user = context->uid,
+					  .group = context->gid,
+					  .umask = context->umask & 0777};
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests, &request->link);
 	/* on_interrupt may come from within. */

@@ -17,7 +17,7 @@ static bool is_link(const struct fs *fs, const struct attrs *attrs, const struct
 
 bool root_may_be_link(const struct fs *fs, struct bytes path)
 {
-	return fs->options->posix && fs_is_root(fs, path) && !bytes_equal_text(path, "/");
+	return fs_is_root(fs, path) && !bytes_equal_text(path, "/");
 }
 
 bool root_is_link(const struct fs *fs, const struct znode *znode)

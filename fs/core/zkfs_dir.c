@@ -2,12 +2,10 @@
 
 #include <string.h>
 
-#include "fs/core/fs.h"
-
 const struct zkfs_entry zkfs_entries[] = {
 	{.name = "at", .type = S_IFDIR},
 	{.name = "events", .type = S_IFREG, .kind = NODE_EVENTS},
-	{.name = "local", .type = S_IFLNK, .kind = NODE_LOCAL, .needs_posix = true},
+	{.name = "local", .type = S_IFLNK, .kind = NODE_LOCAL},
 	{.name = "locks", .type = S_IFREG, .kind = NODE_LOCKS},
 	{.name = "members", .type = S_IFREG, .kind = NODE_MEMBERS},
 	{.name = "since", .type = S_IFDIR},
@@ -15,16 +13,11 @@ const struct zkfs_entry zkfs_entries[] = {
 	{0},
 };
 
-bool zkfs_entry_is_shown(const struct fs *fs, const struct zkfs_entry *entry)
-{
-	return !entry->needs_posix || fs->options->posix;
-}
-
-const struct zkfs_entry *zkfs_entry_of_name(const struct fs *fs, const char *name)
+const struct zkfs_entry *zkfs_entry_of_name(const char *name)
 {
 	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
 		if (entry->type != S_IFDIR && strcmp(entry->name, name) == 0)
-			return zkfs_entry_is_shown(fs, entry) ? entry : NULL;
+			return entry;
 	return NULL;
 }
 

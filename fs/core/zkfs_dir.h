@@ -14,16 +14,13 @@ struct zkfs_entry {
 	const char *name;
 	mode_t type;         /* S_IFREG, S_IFLNK or S_IFDIR */
 	enum node_kind kind; /* Directories have no node: fs/past serves them. */
-	bool needs_posix;
 };
 
 /* They are in the order of a listing. The last one has no name. */
 extern const struct zkfs_entry zkfs_entries[];
 
-bool zkfs_entry_is_shown(const struct fs *fs, const struct zkfs_entry *entry);
-
 /* These find only entries that have nodes, and otherwise return NULL. */
-const struct zkfs_entry *zkfs_entry_of_name(const struct fs *fs, const char *name);
+const struct zkfs_entry *zkfs_entry_of_name(const char *name);
 const struct zkfs_entry *zkfs_entry_of_kind(enum node_kind kind);
 
 #endif

@@ -422,9 +422,7 @@ void znode_created(struct fs *fs, struct bytes path, struct bytes data, const st
 	drop_trimmed_value(fs, znode);
 	znode_note_checked(fs, znode);
 	znode_note_confirmed(fs, znode, loop_now_ms(fs->loop));
-	/* With another ACL this session may lack READ, and so events. */
-	znode->readable =
-		!fs->options->posix && strcmp(fs->options->acl, "world:anyone:cdrwa") == 0;
+	znode->readable = false; /* until znode_acl_set knows better */
 	znode_listed_anew(fs, path);
 	listing_expect(fs, path, true);
 }

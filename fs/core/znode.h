@@ -433,9 +433,8 @@ bool znode_is_unlistable(const struct znode *znode);
 /*
  * Whether the znode is shown as a directory: it has children other than lock
  * contenders (fs/core/name.h), or null data; with the option emptydir also if it is as
- * programs make their directories (znode_is_empty_dir); with the option posix also if
- * its stored type says so. Needs ZNODE_STAT,
- * ZNODE_CHILDREN if it has children, and ZNODE_DATA if its length is 0. A znode
+ * programs make their directories (znode_is_empty_dir); and if its stored type says so. Needs
+ * ZNODE_STAT, ZNODE_CHILDREN if it has children, and ZNODE_DATA if its length is 0. A znode
  * that can't be read is a file unless it has children.
  */
 bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode);

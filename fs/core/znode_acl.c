@@ -36,9 +36,9 @@ void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
 	znode_recount(cache, znode);
 }
 
-static void warn_if_malformed(struct fs *fs, const struct znode *znode, struct bytes text)
+static void warn_of_malformed(struct fs *fs, const struct znode *znode)
 {
-	if (bytes_is_null(text) || fs->znodes.malformed_count >= MALFORMED_WARNINGS_MAX)
+	if (fs->znodes.malformed_count >= MALFORMED_WARNINGS_MAX)
 		return;
 	fs->znodes.malformed_count++;
 	log_warn("attributes", "%s: ignoring stored attributes that can't be parsed%s", znode->path,
@@ -60,8 +60,10 @@ static void warn_if_exposed(struct fs *fs, const struct znode *znode)
 	fs->znodes.warned_of_exposure = true;
 	log_warn("attributes",
 		 "%s has the private mode %04o, but its ACL lets world:anyone read it from a "
-		 "server; see POSIX ATTRIBUTES in zkfs(8). This is logged once",
-		 znode->path, (unsigned)znode->attrs.mode);
+		 "server; %s. This is logged once",
+		 znode->path, (unsigned)znode->attrs.mode,
+		 identity_entry(&fs->identity) ? "repeat its chmod to protect it"
+					       : "see Protecting secrets in zkfs(8)");
 }
 
 struct znode *znode_of_hash(const struct fs *fs, uint64_t hash)
@@ -83,29 +85,32 @@ static void list_by_hash(struct fs *fs, struct znode *znode)
 }
 
 /* Clients that do not know the entry remove it with every setACL. That must not reveal a secret. */
-static void keep_private(struct znode *znode)
+static void keep_private(struct znode *znode, const struct attrs *now)
 {
 	if (!znode->attrs_are_lost)
 		log_warn("attributes",
 			 "%s: a setACL has removed its mode %04o and owner %u:%u, so other mounts "
-			 "may let all users read it; run chmod and chown on a mount with posix",
+			 "may let all users read it; run chmod and chown",
 			 znode->path, (unsigned)znode->attrs.mode, (unsigned)znode->attrs.uid,
 			 (unsigned)znode->attrs.gid);
 	znode->attrs_are_lost = true;
 	znode->attrs.has &= ATTRS_ACCESS;
+	znode->attrs.narrowing = now->narrowing;
+	znode->attrs.is_protected = now->is_protected;
 }
 
-static void take_attrs(struct fs *fs, struct znode *znode, struct bytes text, zxid_t czxid)
+static void take_attrs(struct fs *fs, struct znode *znode)
 {
-	bool was_private = znode->attrs_czxid == czxid && is_private(&znode->attrs);
-	struct attrs attrs = {0};
+	bool was_private = znode->attrs_czxid == znode->acl.czxid && is_private(&znode->attrs);
+	struct attrs attrs;
 
-	if (!attrs_parse(text, &attrs))
-		warn_if_malformed(fs, znode, text);
-	znode->attrs_czxid = czxid;
+	if (!attrs_read(&znode->acl.list, znode->acl.aversion, &attrs))
+		warn_of_malformed(fs, znode);
+	attrs.is_root = fs_is_root(fs, bytes_of_text(znode->path));
+	znode->attrs_czxid = znode->acl.czxid;
 	znode->attrs_are_raised = false;
 	if (was_private && !(attrs.has & ATTRS_MODE)) {
-		keep_private(znode);
+		keep_private(znode, &attrs);
 		return;
 	}
 	znode->attrs = attrs;
@@ -142,7 +147,7 @@ static void take(struct fs *fs, struct znode *znode, const struct zk_acls *acls,
 	znode->acl.serial = ++fs->znodes.acl_count;
 	znode->acl.czxid = stat->czxid;
 	znode->acl.aversion = stat->aversion;
-	take_attrs(fs, znode, attrs_text_of(&list), stat->czxid);
+	take_attrs(fs, znode);
 }
 
 static void take_response(struct fs *fs, struct znode *znode,
@@ -158,8 +163,7 @@ static void take_response(struct fs *fs, struct znode *znode,
 			!znode->attrs_are_raised;
 	before = znode->attrs;
 	take(fs, znode, &response->acls, &response->stat);
-	if (is_comparable && (attrs_differences(&before, &znode->attrs) & ATTRS_ACCESS) &&
-	    fs->znodes.on_attrs)
+	if (is_comparable && !attrs_are_shown_alike(&before, &znode->attrs) && fs->znodes.on_attrs)
 		fs->znodes.on_attrs(fs, znode);
 }
 
@@ -170,7 +174,8 @@ static void take_refusal(struct fs *fs, struct znode *znode)
 	znode->acl.serial = ++fs->znodes.acl_count;
 	znode->acl.is_refused = true;
 	znode->acl.awaits_stat = true;
-	znode->attrs = (struct attrs){0};
+	znode->attrs = (struct attrs){.is_protected = true,
+				      .is_root = fs_is_root(fs, bytes_of_text(znode->path))};
 }
 
 static void on_reply(const struct zk_reply *reply, void *data)
@@ -236,7 +241,7 @@ void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
 	if (znode->stat.czxid == stat->czxid && znode->stat.aversion == stat->aversion - 1)
 		znode->stat.aversion = stat->aversion;
 	znode_set(fs, path, NULL, stat);
-	znode->readable |= fs->options->posix && protect_is_public(acls);
+	znode->readable |= protect_is_public(acls);
 	znode_unuse(fs, znode);
 }
 

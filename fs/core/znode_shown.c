@@ -30,18 +30,13 @@ static bool has_real_child(const struct znode *znode)
 	return !all_are_contenders(znode);
 }
 
-static bool has_stored_type(const struct fs *fs, const struct znode *znode)
-{
-	return fs->options->posix && (znode->attrs.has & ATTRS_TYPE);
-}
-
 bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 {
 	const struct zk_stat *stat = &znode->stat;
 
 	if (!fs->options->emptydir || !(znode->known & ZNODE_DATA) || znode->value->is_null)
 		return false;
-	if (has_stored_type(fs, znode))
+	if (znode->attrs.has & ATTRS_TYPE)
 		return false;
 	/* What was set to nothing was written to, and an ephemeral can have no children. */
 	return stat->data_length == 0 && stat->num_children == 0 && stat->version == 0 &&
@@ -51,7 +46,7 @@ bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
 bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
 {
 	if (has_real_child(znode) || znode_is_empty_dir(fs, znode) ||
-	    (has_stored_type(fs, znode) && znode->attrs.type == ATTRS_DIR))
+	    ((znode->attrs.has & ATTRS_TYPE) && znode->attrs.type == ATTRS_DIR))
 		return true;
 	return znode->stat.data_length == 0 && (znode->known & ZNODE_DATA) && znode->value->is_null;
 }
@@ -72,7 +67,7 @@ static unsigned missing_to_show(const struct fs *fs, const struct znode *znode)
 	if (has_real_child(znode) || (znode->known & ZNODE_DATA))
 		return 0;
 	/* The target of a link is read next; so ls -l gets those of a directory all at once. */
-	return znode->stat.data_length == 0 || node_shows_link(fs, znode) ? ZNODE_DATA : 0;
+	return znode->stat.data_length == 0 || node_shows_link(znode) ? ZNODE_DATA : 0;
 }
 
 bool znode_can_be_shown(const struct fs *fs, const struct znode *znode)

@@ -51,6 +51,8 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 bool change_compare_forgotten(struct fs *fs, const struct znode *znode);
 /* Raise a new value of path, for the nodes that stand for it now. */
 void change_raise_value(struct fs *fs, struct bytes path);
+/* The ACL of path has changed: forget it, and the attributes that the kernel has. */
+void change_invalidate_attrs(struct fs *fs, struct bytes path);
 /* Ask what the znode of a node is now, and replace the node if its type has changed. */
 void change_check_type(struct fs *fs, struct node *node);
 /*

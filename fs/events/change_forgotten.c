@@ -143,8 +143,7 @@ static bool has_other_type(const struct fs *fs, const struct forgotten_record *r
 {
 	if (znode_is_shown_as_dir(fs, znode))
 		return !record->is_dir;
-	return record->is_dir ? record->is_empty_dir
-			      : record->is_link != node_shows_link(fs, znode);
+	return record->is_dir ? record->is_empty_dir : record->is_link != node_shows_link(znode);
 }
 
 bool change_compare_forgotten(struct fs *fs, const struct znode *znode)

@@ -175,8 +175,8 @@ static bool needs_child_watch(struct fs *fs, const struct znode *znode)
 	bool has_entries = znode->stat.num_children > 0 &&
 			   !((znode->attrs.has & ATTRS_TYPE) && znode->attrs.type == ATTRS_FILE);
 
-	return fs->options->posix && !has_entries && !znode->refused &&
-	       !znode_is_unlistable(znode) && is_watched_by_name(fs, bytes_of_text(znode->path));
+	return !has_entries && !znode->refused && !znode_is_unlistable(znode) &&
+	       is_watched_by_name(fs, bytes_of_text(znode->path));
 }
 
 static void on_first_attrs(void *data, int32_t code, int error, struct znode *znode)
@@ -201,7 +201,7 @@ static void watch_attrs(struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 
-	if (fs->options->posix && !znode->acl.is_known && znode->attrs_czxid)
+	if (!znode->acl.is_known && znode->attrs_czxid)
 		znode_refresh_acl(fs, path);
 	if (!(znode->armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
 		znode_refresh(fs, path, ZNODE_CHILDREN);

@@ -117,7 +117,7 @@ static bool has_other_type(const struct fs *fs, const struct node *node, const s
 	if (znode_is_shown_as_dir(fs, znode))
 		return node->kind == NODE_FILE;
 	return node->is_empty_dir || (node->kind == NODE_FILE && !node_is_unborn(node) &&
-				      node->is_link != node_shows_link(fs, znode));
+				      node->is_link != node_shows_link(znode));
 }
 
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
@@ -228,37 +228,49 @@ void change_raise_value(struct fs *fs, struct bytes path)
 		inject_modified_name(fs, dir, path);
 }
 
-static void take_attrs(struct fs *fs, struct bytes path)
+static void invalidate_inodes(struct fs *fs, struct bytes path)
 {
 	const struct node *nodes[] = {node_of_path(fs, path),
 				      node_of_key(fs, NODE_DATA, path, NULL)};
-	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
 
 	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
 		if (nodes[i])
 			inval_inode(fs, nodes[i]->nodeid);
 	}
-	if (dir && fs->options->posix)
+}
+
+static void tell_of_attrs(struct fs *fs, struct bytes path)
+{
+	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
+
+	if (dir)
 		inject_attrs(fs, dir, path);
 }
 
-void change_raise_attrs(struct fs *fs, struct bytes path)
+void change_invalidate_attrs(struct fs *fs, struct bytes path)
 {
 	struct znode *znode = znode_peek(fs, path);
 
 	if (znode)
 		znode->attrs_are_raised = true;
 	znode_forget(fs, path, ZNODE_ACL);
-	take_attrs(fs, path);
+	invalidate_inodes(fs, path);
+}
+
+void change_raise_attrs(struct fs *fs, struct bytes path)
+{
+	change_invalidate_attrs(fs, path);
+	tell_of_attrs(fs, path);
 }
 
 void change_raise_found_attrs(struct fs *fs, struct znode *znode)
 {
 	struct node *node = node_of_key(fs, NODE_FILE, bytes_of_text(znode->path), NULL);
 
-	if (node && node->is_link != node_shows_link(fs, znode))
+	if (node && node->is_link != node_shows_link(znode))
 		change_check_type(fs, node);
-	take_attrs(fs, bytes_of_text(znode->path));
+	invalidate_inodes(fs, bytes_of_text(znode->path));
+	tell_of_attrs(fs, bytes_of_text(znode->path));
 }
 
 /* The kernel cannot replace the inode of the root, so it stays while its znode comes and goes. */

@@ -39,9 +39,9 @@ void former_answered(struct fs *fs, struct znode *znode);
 /*
  * stat(2) of a name that the kernel still has for a former inode can't be told from fstat(2), and
  * would show the old file. Only the invalidator can remove that name, and a sync holds the very
- * lock that it needs. But with default_permissions the kernel asks for the attributes of a
- * directory before it looks at a name in it. So that request waits for the invalidator, though for
- * at most FORMER_WAIT_MS, because its caller may hold the lock too.
+ * lock that it needs. But the kernel asks for the attributes of a directory before it looks at a
+ * name in it. So that request waits for the invalidator, though for at most FORMER_WAIT_MS, because
+ * its caller may hold the lock too.
  *
  * True: the request has to pause (fs/core/pause.h), and to ask again.
  */

@@ -174,7 +174,7 @@ bool inject_takes_attr(struct fs *fs, fuse_req_t fuse, struct node *node)
 {
 	if (!is_notifier(fs, fuse))
 		return false;
-	if (fs->options->default_permissions && !fs->options->allow_other && geteuid() != 0)
+	if (!fs->options->allow_other && geteuid() != 0)
 		answer_as_owner(fs, fuse, node);
 	else
 		request_reply_attr(begin(fs, fuse), node);
@@ -248,7 +248,7 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	    (node_is_live(command->node) && command->node->is_link != S_ISLNK(mode)))
 		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
 	/* The kernel can check another user's open against the mode in this answer. */
-	if (!command->node->attrs.has && !node_is_unborn(command->node))
+	if (attrs_are_blank(&command->node->attrs) && !node_is_unborn(command->node))
 		command->node->attrs = command->attrs;
 	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;

@@ -90,7 +90,7 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 		command->attrs = znode->attrs;
 		command->czxid = znode->stat.czxid;
 		command->is_dir = node_shows_dir(fs, znode);
-		command->is_link = node_shows_link(fs, znode);
+		command->is_link = node_shows_link(znode);
 		command->is_empty_dir = znode_is_empty_dir(fs, znode);
 		command->has_data = znode->stat.data_length > 0;
 	}

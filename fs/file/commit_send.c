@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -42,7 +43,7 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	/* In another session it would be another client's write. */
 	request->session_bound = true;
 	/* After a lost connection the path may name another znode, with the same version. */
-	request->connection_bound = !is_create(handle);
+	request->connection_bound |= !is_create(handle);
 	request->losses = handle->commit.losses;
 	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
@@ -57,14 +58,19 @@ static bool submit(struct handle *handle, struct zk_request *request)
 
 static void add_due_to_birth(struct file *file, size_t size)
 {
-	struct attrs attrs = file->birth.attrs;
+	struct attrs change = file->node->due;
 
-	attrs.has &= ATTRS_ACCESS;
-	attrs_merge(&attrs, &file->node->due);
-	if (file->node->loses_setuid)
-		attrs.mode = attrs_without_setuid(attrs.mode);
-	attrs_stamp_new(&attrs, bytes_of_text(file->node->path), size, 0);
-	birth_set_attrs(&file->birth, &attrs);
+	if (file->node->loses_setuid && ((change.has | file->birth.attrs.has) & ATTRS_MODE)) {
+		change.mode = attrs_without_setuid(
+			change.has & ATTRS_MODE ? change.mode : file->birth.attrs.mode);
+		change.has |= ATTRS_MODE;
+	}
+	/* With emptydir, only a stored type keeps other mounts from showing a directory. */
+	if (size == 0 && file->fs->options->emptydir && !zk_create_is_ephemeral(file->create_flags))
+		file->birth.attrs.has |= ATTRS_TYPE;
+	attrs_stamp_new(&change, bytes_of_text(file->node->path), size, 0);
+	file->birth.attrs.has &= ATTRS_ACCESS;
+	birth_change(&file->birth, &change);
 }
 
 static void send_create(struct handle *handle)
@@ -78,16 +84,14 @@ static void send_create(struct handle *handle)
 		commit_fail(handle, -error);
 		return;
 	}
-	if (file->node->due.has || file->node->loses_setuid)
-		add_due_to_birth(file, handle->commit.value.size);
-	zk_request_create(&request, path, buf_bytes(&handle->commit.value), &file->birth.acls,
-			  file->create_flags, 0);
+	add_due_to_birth(file, handle->commit.value.size);
+	birth_build(&file->birth, &request, path, buf_bytes(&handle->commit.value),
+		    file->create_flags, 0);
 	handle->commit.write = COMMIT_BY_CREATE;
 	if (handle->is_tethered && !handle->tether)
 		handle->tether = tether_new(file->fs, file->node->path);
 	if (submit(handle, &request))
-		birth_after_create(&file->birth, file->fs, path,
-				   zk_create_is_sequential(file->create_flags));
+		birth_after_create(&file->birth, path, zk_create_is_sequential(file->create_flags));
 }
 
 /* End a read that a commit has waited for. False: the file has changed meanwhile. */
@@ -100,7 +104,7 @@ static bool end_read(struct handle *handle)
 	return !file->unlinked && !file->gone && !handle->lost && !moved;
 }
 
-static void on_birth_refreshed(void *data, int error)
+static void on_birth_prepared(void *data, int error)
 {
 	struct handle *handle = data;
 
@@ -117,8 +121,8 @@ static void begin_create(struct handle *handle)
 	struct file *file = handle->file;
 
 	commit_begin_request(&handle->commit, COMMIT_READING, file->node->path);
-	birth_refresh(&file->birth, file->fs, bytes_of_text(file->node->path), on_birth_refreshed,
-		      handle);
+	birth_prepare(&file->birth, bytes_of_text(file->node->path),
+		      draft_size(&handle->content.sending, 0), on_birth_prepared, handle);
 }
 
 /* .data belongs to its directory. The root has no czxid, so that of the value is used. */
@@ -150,9 +154,9 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 		zk_request_expect(&request, bytes_of_text(handle->file->node->path),
 				  czxid_to_write(handle, newest));
 	handle->commit.version = version;
-	if (submit(handle, &request) && handle->origin == HANDLE_CREATED && version == 0 &&
-	    !handle->fence)
+	if (handle->origin == HANDLE_CREATED && version == 0 && !handle->fence)
 		due_store_ahead(handle, handle->commit.value.size, 1);
+	(void)submit(handle, &request); /* it ends the commit after a failure */
 }
 
 /* ---- the newest version ---- */
@@ -219,11 +223,13 @@ static bool rival_exposes(const struct handle *handle, const struct znode *rival
 {
 	const struct fs_options *options = handle->file->fs->options;
 	struct attrs theirs = attrs_shown(&rival->attrs, ATTRS_FILE, options);
-	struct attrs own = handle->file->birth.attrs;
+	const struct attrs *birth = &handle->file->birth.attrs;
+	struct attrs own = attrs_shown(birth, ATTRS_FILE, options);
 
 	attrs_merge(&own, &handle->file->node->due);
-	return options->posix && content_size(&handle->content) > 0 &&
-	       attrs_add_readers(&own, &theirs);
+	return content_size(&handle->content) > 0 &&
+	       (attrs_add_readers(&own, &theirs) ||
+		(birth->narrowing.world_perms && protect_is_public(&rival->acl.list)));
 }
 
 /* A rival has created the unborn file first. The kernel has not checked the rival's mode. */
@@ -233,7 +239,7 @@ static int check_rival(const struct handle *handle, const struct znode *rival)
 
 	if (znode_is_shown_as_dir(file->fs, rival) && !znode_is_empty_dir(file->fs, rival))
 		return EISDIR;
-	if (node_shows_link(file->fs, rival))
+	if (node_shows_link(rival))
 		return EEXIST;
 	if (handle->duty.has_due && !credentials_own(file->maker, &rival->attrs))
 		return EPERM;
@@ -467,7 +473,11 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		tether_cut_in_doubt(handle->tether);
 		handle->tether = NULL;
 	}
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
+	if (is_create(handle) && birth_is_outdated(&file->birth, reply)) {
+		handle->commit.losses = reply->losses;
+		handle->commit.delay = COMMIT_ON_TIME;
+		commit_proceed(handle);
+	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
 		commit_fail(handle, ETIMEDOUT);
 	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
 		handle->commit.losses = reply->losses;

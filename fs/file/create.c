@@ -93,6 +93,9 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);
 	node_hold(opening->node);
 	birth_note_creator(&opening->birth, opening->node, &opening->request->caller);
+	opening->node->creator.is_mkstemp =
+		opening->birth.is_default && opening->birth.asked_mode == 0600 &&
+		(opening->flags & (O_ACCMODE | O_EXCL)) == (O_RDWR | O_EXCL);
 	if (opening->is_data)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	else
@@ -111,7 +114,7 @@ static void on_other(void *data, int32_t code, int error, struct znode *znode)
 		opening_refuse(opening, code == ZK_NONODE ? ESTALE : error);
 	} else if (znode_is_shown_as_dir(fs, znode)) {
 		opening_refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
-	} else if (node_shows_link(fs, znode)) {
+	} else if (node_shows_link(znode)) {
 		opening_ask_for_retry(opening); /* the kernel follows it */
 	} else if (opening->mode.ephemeral &&
 		   znode->stat.ephemeral_owner !=
@@ -172,6 +175,8 @@ static void take_created(struct opening *opening, const struct zk_reply *reply)
 	answer_made(opening);
 }
 
+static void make_now(struct opening *opening);
+
 static void on_created(struct request *request, const struct zk_reply *reply, void *data)
 {
 	struct opening *opening = data;
@@ -186,7 +191,9 @@ static void on_created(struct request *request, const struct zk_reply *reply, vo
 	}
 	change_own_end(fs, ZK_EVENT_NODE_CREATED, path, false);
 	ttl_explain_refusal(fs, &opening->mode, reply);
-	if (exists && czxid_to_renew(opening))
+	if (birth_is_outdated(&opening->birth, reply))
+		make_now(opening);
+	else if (exists && czxid_to_renew(opening))
 		znode_get_shown(fs, path, on_renewable, opening);
 	else if (exists && may_be_other_s(opening))
 		znode_get_shown(fs, path, on_other, opening);
@@ -205,13 +212,13 @@ static void create_now(void *data, int error)
 		opening_refuse(opening, error);
 		return;
 	}
-	zk_request_create(&request, path, bytes_of("", 0), &opening->birth.acls,
-			  create_flags(opening), opening->mode.ttl_ms);
+	birth_build(&opening->birth, &request, path, bytes_of("", 0), create_flags(opening),
+		    opening->mode.ttl_ms);
 	request.session_bound = true;
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, path);
 	if (!request_submit(opening->request, &request, on_created, opening))
 		return;
-	birth_after_create(&opening->birth, fs, path, opening->mode.sequential);
+	birth_after_create(&opening->birth, path, opening->mode.sequential);
 	/* Unlike exists, this sets the data watch only if the create succeeds. */
 	if (fs->znodes.one_shot && !opening->mode.sequential)
 		znode_refresh(fs, path, ZNODE_DATA);
@@ -281,8 +288,8 @@ static void make_now(struct opening *opening)
 	if (opening->is_data)
 		make_data_now(opening);
 	else
-		birth_refresh(&opening->birth, opening->fs, bytes_of_text(opening->path),
-			      create_now, opening);
+		birth_prepare(&opening->birth, bytes_of_text(opening->path), 0, create_now,
+			      opening);
 }
 
 static void on_may_create(void *data, int error)

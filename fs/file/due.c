@@ -14,14 +14,13 @@ struct storing {
 	void *data;
 };
 
-/* Whether others lose a permission. They must lose it before the value is committed. */
-static bool restricts(const struct node *node, const struct attrs *change)
+bool due_restricts(const struct fs *fs, const struct node *node, const struct attrs *change)
 {
-	const struct attrs *now = &node->attrs;
+	struct attrs now = attrs_shown(&node->attrs, ATTRS_FILE, fs->options);
 
-	if ((change->has & ATTRS_MODE) && (now->mode & ~change->mode & 077))
+	if ((change->has & ATTRS_MODE) && (now.mode & ~change->mode & 077))
 		return true;
-	return (change->has & ATTRS_GID) && change->gid != now->gid && (now->mode & 070);
+	return (change->has & ATTRS_GID) && change->gid != now.gid && (now.mode & 070);
 }
 
 static bool can_wait_for(const struct handle *handle, const struct viewer *caller,
@@ -31,7 +30,8 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 
 	if (handle->file->unborn)
 		return handle->origin == HANDLE_CREATES;
-	if (handle->origin == HANDLE_CREATED && !handle->released && !restricts(node, change) &&
+	if (handle->origin == HANDLE_CREATED && !handle->released &&
+	    !due_restricts(handle->file->fs, node, change) &&
 	    (handle->viewer.thread == caller->thread ||
 	     opener_is_process_of(handle->opener, caller->thread)))
 		return true;
@@ -39,7 +39,7 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 	       (!content_is_clean(&handle->content) || handle->content.committing);
 }
 
-static void add_due(struct node *node, const struct attrs *change)
+void due_add(struct node *node, const struct attrs *change)
 {
 	due_cancel(node, change->has);
 	attrs_merge(&node->due, change);
@@ -52,7 +52,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 	if (!file || file->gone)
 		return false;
 	if (file->unlinked) {
-		add_due(node, change);
+		due_add(node, change);
 		return true;
 	}
 	list_for_each (&file->handles, at) {
@@ -60,7 +60,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 
 		if (handle->lost || !can_wait_for(handle, caller, change))
 			continue;
-		add_due(node, change);
+		due_add(node, change);
 		handle->duty.has_due = true;
 		return true;
 	}
@@ -84,7 +84,7 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 	const struct node *node = handle->file->node;
 	struct attrs attrs = node->attrs;
 
-	if (caller->user == 0 || !handle->file->fs->options->posix || node->kind != NODE_FILE)
+	if (caller->user == 0 || node->kind != NODE_FILE)
 		return;
 	handle->duty.clears_setuid = true;
 	attrs_merge(&attrs, &node->due);
@@ -162,7 +162,7 @@ void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 {
 	struct node *node = handle->file->node;
 	struct attr_change change = {
-		.attrs = node->due, .clears_setuid = node->loses_setuid, .is_stamped = true};
+		.attrs = node->due, .clears_setuid = node->loses_setuid, .precedes_write = true};
 
 	if (!handle->duty.has_due || handle->duty.stores_ahead ||
 	    !draft_is_empty(&handle->content.draft))

@@ -14,6 +14,7 @@
 #include "fs/file/handle.h"
 #include "fs/file/settle.h"
 #include "fs/file/sync.h"
+#include "fs/file/temporary.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -516,7 +517,7 @@ static void wait_for_file(struct operation *operation)
 	struct join *join = join_begin(run_fsync, operation);
 
 	join_wait(join);
-	file_after_released(file->fs, join_done, join);
+	file_before_sync(file->fs, join_done, join);
 	if (!handle->writable) {
 		list_for_each (&file->handles, at)
 			list_item(at, struct handle, link)->needs_fsync = false;

@@ -25,6 +25,7 @@ struct files *files_new(struct fs *fs)
 	list_init(&files->released);
 	list_init(&files->blocked);
 	list_init(&files->tethers);
+	list_init(&files->temporaries);
 	heap_init(&files->idle);
 	map_init(&files->with_ttl);
 	map_init(&files->access);

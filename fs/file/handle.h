@@ -56,9 +56,10 @@ struct files {
 	uint64_t queued_count; /* of commits, ever */
 	struct heap idle;      /* struct handle, by the time of its next commit or retry */
 	uv_timer_t timer;
-	struct list tethers; /* fs/file/tether.h */
-	struct map access;   /* fs/file/access.h */
-	struct map with_ttl; /* fs/file/ttl.h */
+	struct list tethers;     /* fs/file/tether.h */
+	struct list temporaries; /* fs/file/temporary.h */
+	struct map access;       /* fs/file/access.h */
+	struct map with_ttl;     /* fs/file/ttl.h */
 	bool warned_of_ttl;
 	struct buf acl_memory;
 	struct zk_acls acls; /* of what is created */

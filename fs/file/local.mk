@@ -17,6 +17,7 @@ fs_libfs_a_SOURCES += \
 	%D%/pages.c \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \
+	%D%/temporary.c %D%/temporary.h \
 	%D%/tether.c %D%/tether.h \
 	%D%/ttl.c %D%/ttl.h \
 	%D%/view.c %D%/view.h

@@ -235,7 +235,7 @@ static bool may_reach(const struct opening *opening)
 	const struct fs *fs = opening->fs;
 	struct bytes path = bytes_of_text(opening->node->path);
 
-	while (opening->credentials && fs->options->posix && !fs_is_root(fs, path)) {
+	while (opening->credentials && !fs_is_root(fs, path)) {
 		const struct node *dir;
 
 		path = zk_path_parent(path);
@@ -306,8 +306,8 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	}
 	if (!opening->credentials)
 		opening->credentials = credentials_new(opening->request);
-	if (code == ZK_OK && (znode_is_shown_as_dir(opening->fs, znode) ||
-			      node_shows_link(opening->fs, znode) || !may_reach(opening)))
+	if (code == ZK_OK && (znode_is_shown_as_dir(opening->fs, znode) || node_shows_link(znode) ||
+			      !may_reach(opening)))
 		error = ESTALE;
 	if (error) {
 		opening_refuse(opening, error);

@@ -6,6 +6,7 @@
 #include "fs/events/change.h"
 #include "fs/file/access.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "src/zk/code.h"
 #include "src/zk/recall.h"
 
@@ -130,5 +131,5 @@ void sync_dir(struct request *request, struct node *dir)
 		return;
 	}
 	request_hold(request);
-	file_after_released(request->fs, begin, request);
+	file_before_sync(request->fs, begin, request);
 }

@@ -12,6 +12,7 @@
 #include "fs/file/commit.h"
 #include "fs/file/fence.h"
 #include "fs/file/settle.h"
+#include "fs/file/temporary.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -293,7 +294,7 @@ static void release(struct lock *lock, struct request *request, const struct fus
 	join_wait(join);
 	handle_commit(lock->handle, join_done, join);
 	join_wait(join);
-	file_after_released(lock->handle->file->fs, join_done, join);
+	file_before_sync(lock->handle->file->fs, join_done, join);
 	settle_process(lock->handle->file, lock->process, join);
 	if (lock->opener != lock->process)
 		settle_process(lock->handle->file, lock->opener, join);

@@ -12,8 +12,8 @@
 #include "fs/events/change.h"
 #include "fs/file/due.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/names/gone.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -69,7 +69,7 @@ static bool is_same_znode(const struct node *node, const struct znode *znode)
 
 static bool has_same_type(const struct fs *fs, const struct node *node, const struct znode *znode)
 {
-	return node->kind != NODE_FILE || node->is_link == node_shows_link(fs, znode);
+	return node->kind != NODE_FILE || node->is_link == node_shows_link(znode);
 }
 
 static bool caller_loses_access(const struct query *query, const struct attrs *now)
@@ -308,14 +308,6 @@ static struct attrs shown_to_caller(struct request *request, struct node *node)
 			      .gid = stat.st_gid};
 }
 
-/* Whether the mode, the owner or the group would differ from what the caller sees now. */
-static bool changes_access(struct request *request, struct node *node, const struct attrs *change)
-{
-	struct attrs shown = shown_to_caller(request, node);
-
-	return attrs_differences(&shown, change) & change->has & ATTRS_ACCESS;
-}
-
 /*
  * .data has the attributes of its directory. Programs set those later: chown -R after all entries,
  * and cp and tar after the mode of the file that they are writing. So their changes are ignored.
@@ -328,38 +320,50 @@ static bool data_refuses(struct request *request, struct node *node, const struc
 	       !file_is_written_by(node, &request->caller);
 }
 
-static void warn_of_chmod(struct fs *fs, const struct node *node)
+/*
+ * An editor sets the mode that it has found, and `cp -r` completes the mode that the umask 002
+ * gives a directory. Nobody has chosen those modes, so they must not mark or narrow the ACL.
+ */
+static bool is_unchosen_mode(struct request *request, struct node *node, mode_t mode)
 {
-	if (!fs->warned_of_chmod)
-		log_warn("attributes",
-			 "%s: chmod and chown have no effect without the mount option posix. This "
-			 "is logged once",
-			 node->path);
-	fs->warned_of_chmod = true;
+	const struct viewer *caller = &request->caller;
+
+	if (node_is_dir(node))
+		return mode == 0775 && !node->attrs.has && node_is_created_by(node, caller);
+	if (mode == attrs_usual_mode(ATTRS_FILE) || mode != shown_to_caller(request, node).mode)
+		return false;
+	return (node->creator.is_successor && node_is_created_by(node, caller)) ||
+	       (!node->attrs.has && file_is_written_by(node, caller));
 }
 
-static void set_attrs(struct request *request, struct node *node, const struct attrs *change)
+static void change_attrs(struct request *request, struct node *node, const struct attrs *change)
 {
-	struct fs *fs = request->fs;
-	struct query *query;
+	struct query *query = query_begin(request, node);
 
-	if (fs->options->posix && zk_path_is_system(bytes_of_text(node->path))) {
+	query->change.attrs = *change;
+	query->change.distrusts_cache = change->has & ATTRS_MODE;
+	/* The kernel has checked the last owner that it got, even if that was invalidated. */
+	if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
+		query->change.owner = request->caller.user;
+	file_before_change(request->fs, &request->caller, node, store_after_commit, query);
+}
+
+static void set_attrs(struct request *request, struct node *node, struct attrs change)
+{
+	if (zk_path_is_system(bytes_of_text(node->path)) ||
+	    (node->kind == NODE_DATA && data_refuses(request, node, &change))) {
 		request_reply_error(request, EPERM);
-	} else if (fs->options->posix && node->kind != NODE_DATA) {
-		query = query_begin(request, node);
-		query->change.attrs = *change;
-		query->change.distrusts_cache = change->has & ATTRS_MODE;
-		/* The kernel has checked the last owner that it got, even if that was invalidated.
-		 */
-		if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
-			query->change.owner = request->caller.user;
-		file_after_released(fs, store_after_commit, query);
-	} else if (fs->options->posix && data_refuses(request, node, change)) {
-		request_reply_error(request, EPERM);
-	} else {
-		if (!fs->options->posix && changes_access(request, node, change))
-			warn_of_chmod(fs, node);
+		return;
+	}
+	if ((change.has & ATTRS_MODE) && is_unchosen_mode(request, node, change.mode))
+		change.has &= ~(unsigned)ATTRS_MODE;
+	if (node->kind == NODE_DATA || !change.has) {
 		attr_get(request, node);
+	} else if (temporary_may_defer(request->fs, node, &request->caller, &change)) {
+		temporary_defer(request->fs, node, &change);
+		request_reply_attr(request, node);
+	} else {
+		change_attrs(request, node, &change);
 	}
 }
 
@@ -384,9 +388,10 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		return;
 	}
 	if (change.has)
-		set_attrs(request, node, &change);
+		set_attrs(request, node, change);
 	else if ((to_set & FUSE_SET_ATTR_MTIME_NOW) && node->attached)
-		file_after_released(request->fs, touch, query_begin(request, node));
+		file_before_change(request->fs, &request->caller, node, touch,
+				   query_begin(request, node));
 	else
 		attr_get(request, node);
 }

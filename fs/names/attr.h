@@ -4,11 +4,9 @@
 #include "fs/core/request.h"
 
 /*
- * Attributes of files. A new size is a truncation (fs/file/file.h). An mtime of
- * "now", which is what touch(1) sets, is a setData of the same value. With the option
- * posix, modes, owners and explicit mtimes are stored (fs/core/attrs.h). Without it
- * they succeed and change nothing, because tar, cp -a and rsync set them. While no server answers,
- * the root shows the times that were known last.
+ * Attributes of files. A new size is a truncation (fs/file/file.h). An mtime of "now", which is
+ * what touch(1) sets, is a setData of the same value. Modes, owners and explicit mtimes are stored
+ * (fs/core/attrs.h). While no server answers, the root shows the times that were known last.
  */
 void attr_get(struct request *request, struct node *node);
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,

@@ -83,10 +83,8 @@ static void on_dir(void *data, int32_t code, int error, struct znode *znode)
 	}
 	if (!error)
 		check_dir(audience, line, &znode->attrs);
-	else if (audience->fs->options->posix)
+	else
 		line->verdict = VERDICT_LOST;
-	else /* without posix, only a mode that is known takes anything away */
-		check_dir(audience, line, &(struct attrs){0});
 	work(audience);
 }
 

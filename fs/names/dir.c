@@ -254,8 +254,7 @@ static void take_virtual(struct stream *stream)
 	if (stream->dir->kind != NODE_ZKFS)
 		return;
 	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
-		if (zkfs_entry_is_shown(stream->fs, entry))
-			add_known(stream, entry->name, entry->type, ino_in_zkfs(stream, entry));
+		add_known(stream, entry->name, entry->type, ino_in_zkfs(stream, entry));
 }
 
 /* ---- opendir ---- */
@@ -362,7 +361,7 @@ static void take_type(const struct fs *fs, struct entry *entry, struct bytes pat
 		kind = znode_is_shown_as_dir(fs, znode) ? NODE_DIR : NODE_FILE;
 	entry->state = ENTRY_KNOWN;
 	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
-	if (kind == NODE_FILE && node_shows_link(fs, znode))
+	if (kind == NODE_FILE && node_shows_link(znode))
 		entry->type = S_IFLNK;
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;

@@ -64,7 +64,6 @@ static void take_acl(struct predecessor *file, const struct zk_reply *reply)
 {
 	struct zk_get_acl_response response = {0};
 	int error = reply_acl(reply, &response);
-	struct attrs attrs;
 
 	if (error && error != EACCES)
 		return;
@@ -75,8 +74,8 @@ static void take_acl(struct predecessor *file, const struct zk_reply *reply)
 		file->kind = (struct zk_kind){0};
 	if (!error)
 		file->stat = response.stat;
-	if (attrs_parse(attrs_text_of(&response.acls), &attrs))
-		file->attrs = attrs;
+	(void)attrs_read(&response.acls, response.stat.aversion,
+			 &file->attrs); /* the cache warns */
 }
 
 static void take_probe(struct predecessor *file, const struct zk_reply *reply)
@@ -109,7 +108,7 @@ static void ask(struct asking question, struct zk_request *request)
 /* The session has read the ACL, so one of its entries applies. */
 static bool is_writing_in_doubt(const struct fs *fs, const struct zk_acls *acls)
 {
-	struct own_perms perms = birth_own_perms(fs->options, acls);
+	struct own_perms perms = identity_perms(fs->options, acls);
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
@@ -147,7 +146,7 @@ bool edit_is_temporary(const struct predecessor *file)
 {
 	const struct creator *creator = &file->creator;
 
-	return creator->czxid != 0 && creator->czxid == file->stat.czxid &&
+	return creator->is_default && creator->czxid == file->stat.czxid &&
 	       creator->aversion == file->stat.aversion && !file->is_acl_hidden &&
 	       is_same_process(&creator->caller, &file->remover);
 }
@@ -203,7 +202,7 @@ void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes t
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
 	if (may_be_backup_of(file, to) &&
 	    (file->stat.ephemeral_owner ||
-	     birth_copy_acls(fs->options, &file->acls, &memory).count < file->acls.count))
+	     identity_copy_acls(fs->options, &file->acls, &memory).count < file->acls.count))
 		note(fs, file, PREDECESSOR_PINNED, true);
 	buf_release(&memory);
 }
@@ -271,7 +270,7 @@ static bool has_several_identities(const struct fs_options *options)
 
 struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, struct buf *memory)
 {
-	struct zk_acls acls = birth_copy_acls(fs->options, &old->acls, memory);
+	struct zk_acls acls = identity_copy_acls(fs->options, &old->acls, memory);
 
 	if (acls.count == 0)
 		edit_warn(fs, old->path,
@@ -289,11 +288,14 @@ struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, stru
 	return acls;
 }
 
-struct attrs edit_kept_attrs(const struct fs *fs, const struct attrs *stored)
+struct attrs edit_old_attrs(const struct predecessor *old)
 {
-	struct attrs attrs = *stored;
+	struct attrs attrs = old->attrs;
 
-	attrs.has &= fs->options->posix || attrs.type != ATTRS_FILE ? 0u : ATTRS_ACCESS;
+	if (protect_is_masked(&old->acls)) {
+		attrs.narrowing = (struct narrowing){0};
+		attrs.is_protected = !protect_is_public(&old->acls);
+	}
 	return attrs;
 }
 
@@ -308,7 +310,7 @@ bool edit_needs_default_acl(const struct predecessor *old)
  */
 static int32_t perms_of_session(const struct fs *fs, const struct predecessor *old)
 {
-	struct own_perms perms = birth_own_perms(fs->options, &old->acls);
+	struct own_perms perms = identity_perms(fs->options, &old->acls);
 
 	if (old->is_writable || old->fate == PREDECESSOR_RENAMED)
 		return perms.possible;
@@ -317,27 +319,33 @@ static int32_t perms_of_session(const struct fs *fs, const struct predecessor *o
 
 /*
  * An editor saves the value that it has read. A program that removes the file or uses O_EXCL may
- * bring a secret instead, and a private default ACL must protect that.
+ * bring a secret instead. A protected default ACL must hide that, unless the mode does.
  */
-static int carry_acls_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
-			   struct birth *birth)
+static bool keeps_default_acl(const struct predecessor *old, bool is_exclusive,
+			      const struct birth *birth)
 {
-	bool may_be_secret = old->fate == PREDECESSOR_UNLINKED || is_exclusive;
-	bool becomes_private =
-		may_be_secret && protect_is_public(&old->acls) && !protect_is_public(&birth->acls);
-	int32_t perms = perms_of_session(fs, old);
+	bool may_be_secret = old->fate == PREDECESSOR_UNLINKED ||
+			     (is_exclusive && old->fate != PREDECESSOR_BACKED_UP);
+	bool is_hidden_by_mode =
+		attrs_are_private(&birth->attrs) && identity_entry(&birth->fs->identity);
+
+	if (!may_be_secret || is_hidden_by_mode || !protect_is_public(&old->acls))
+		return false;
+	return birth->attrs.is_protected || protect_is_same(&old->acls, &birth->acls);
+}
+
+static int carry_acls_over(struct fs *fs, const struct predecessor *old, struct birth *birth)
+{
+	const struct attrs attrs = edit_old_attrs(old);
 	struct zk_acls acls;
 	struct buf memory;
 
-	if (becomes_private)
-		edit_warn_of_lost_readers(fs, old->path);
-	if (may_be_secret && zk_acls_are_open(&old->acls))
-		return 0;
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = becomes_private ? protect_limit(&birth->acls, &old->acls, perms, &memory)
-			       : edit_copy_acls(fs, old, &memory);
-	if (acls.count > 0)
-		birth_set_acls(birth, &acls, !(perms & ZK_PERM_WRITE));
+	acls = edit_copy_acls(fs, old, &memory);
+	if (acls.count > 0) {
+		birth_succeed(birth, &acls, &attrs, old->fate == PREDECESSOR_BACKED_UP);
+		birth->is_unwritable = !(perms_of_session(fs, old) & ZK_PERM_WRITE);
+	}
 	buf_release(&memory);
 	return acls.count > 0 ? 0 : EACCES;
 }
@@ -361,17 +369,14 @@ static void carry_lifetime_over(struct fs *fs, const struct predecessor *old, st
 int edit_carry_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
 		    struct birth *birth, struct create_mode *mode)
 {
-	struct attrs attrs = edit_kept_attrs(fs, &old->attrs);
-	int error = carry_acls_over(fs, old, is_exclusive, birth);
-
-	if (error)
-		return error;
+	if (!keeps_default_acl(old, is_exclusive, birth)) {
+		if (carry_acls_over(fs, old, birth) != 0)
+			return EACCES;
+	} else if (birth->attrs.is_protected) {
+		edit_warn_of_lost_readers(fs, old->path);
+	}
 	log_debug("edit", "%s: the new file succeeds the one that its creator has removed",
 		  old->path);
-	if (attrs.has) {
-		birth_set_attrs(birth, &attrs);
-		birth->is_default = false;
-	}
 	if (mode && old->remover.thread != 0)
 		carry_lifetime_over(fs, old, birth, mode);
 	return 0;

@@ -70,8 +70,8 @@ void edit_warn_if_late(const struct request *request, const struct node *dir, st
  */
 struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, struct buf *memory);
 
-/* Return the attributes that it passes on: a program can't copy them without the option posix. */
-struct attrs edit_kept_attrs(const struct fs *fs, const struct attrs *stored);
+/* Return its attributes as they describe that copy. */
+struct attrs edit_old_attrs(const struct predecessor *old);
 
 /* Return whether edit_carry_over needs an ACL in birth that was inherited just now. */
 bool edit_needs_default_acl(const struct predecessor *old);

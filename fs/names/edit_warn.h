@@ -15,7 +15,4 @@ void edit_warn_of_lost_readers(struct fs *fs, const char *path);
 void edit_warn_if_exposed(struct fs *fs, const char *path, const struct zk_acls *acls,
 			  const char *copy, const struct zk_acls *copy_acls);
 
-/* The same for a new file, if its name is that of an editor's swap, backup or auto-save file. */
-void edit_warn_of_side_file(struct fs *fs, const char *path, const struct zk_acls *acls);
-
 #endif

@@ -140,8 +140,8 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
 	if (code == ZK_NONODE && probe->call != CALL_STAT && retry < RETRY_OF_OPEN)
 		error = ESTALE;
-	if (code == ZK_OK && (znode_is_shown_as_dir(fs, znode) ||
-			      probe->node->is_link != node_shows_link(fs, znode)))
+	if (code == ZK_OK &&
+	    (znode_is_shown_as_dir(fs, znode) || probe->node->is_link != node_shows_link(znode)))
 		error = ESTALE;
 	if (error == ESTALE && probe->call == CALL_CREATE) {
 		retry_getattr(request, probe->node, probe->call);

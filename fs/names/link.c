@@ -21,7 +21,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 
 	if (error) {
 		request_reply_error(request, error);
-	} else if (node_shows_link(request->fs, znode)) {
+	} else if (node_shows_link(znode)) {
 		give_target(request, value_data(znode->value));
 	} else {
 		/* ESTALE makes the kernel look the name up again. */

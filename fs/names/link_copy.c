@@ -7,11 +7,13 @@
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
+#include "fs/core/privacy.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
 #include "fs/file/view.h"
 #include "fs/names/edit.h"
@@ -168,7 +170,6 @@ static void copy_source(struct linking *linking, const struct znode *znode)
 {
 	const struct predecessor *old =
 		edit_find(linking->request, linking->to_dir, to_path(linking));
-	char text[ATTRS_TEXT_SIZE_MAX];
 	struct zk_acls acls;
 	struct buf memory;
 
@@ -177,7 +178,8 @@ static void copy_source(struct linking *linking, const struct znode *znode)
 			  "a program has given its name to another file, which has more readers");
 	attrs_stamp_new(&linking->attrs, to_path(linking), znode->value->size, 0);
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = attrs_join_text(&znode->acl.list, attrs_format(&linking->attrs, text), &memory);
+	acls = privacy_for_move(linking->fs, to_path(linking), &znode->acl.list, &linking->attrs,
+				false, &memory);
 	submit(linking, value_data(znode->value), &acls);
 	buf_release(&memory);
 }
@@ -189,7 +191,7 @@ static bool is_source(const struct linking *linking, const struct znode *znode)
 
 	return source->attached && source->czxid == znode->stat.czxid &&
 	       !znode_is_shown_as_dir(linking->fs, znode) &&
-	       source->is_link == node_shows_link(linking->fs, znode);
+	       source->is_link == node_shows_link(znode);
 }
 
 static int take_source(struct linking *linking, const struct znode *znode)
@@ -210,7 +212,7 @@ static int take_source(struct linking *linking, const struct znode *znode)
 	};
 	linking->stat = znode->stat;
 	linking->attrs = node_attrs_to_keep(znode, false);
-	linking->attrs.has &= fs->options->posix ? ATTRS_ACCESS | ATTRS_MTIME : ATTRS_ACCESS;
+	linking->attrs.has &= ATTRS_ACCESS | ATTRS_MTIME;
 	return link_guard_confine(&linking->guard, znode, linking->request->caller.user,
 				  &linking->attrs)
 		       ? 0
@@ -328,7 +330,8 @@ static void on_place(void *data, int error, const struct place *place)
 		fail(linking, error);
 	} else {
 		linking->to = mem_strdup(place->path);
-		file_after_released(linking->fs, on_turn, linking);
+		file_before_change(linking->fs, &linking->request->caller, linking->source, on_turn,
+				   linking);
 	}
 }
 

@@ -52,23 +52,13 @@ bool link_guard_is_informed(const struct link_guard *guard)
 	return guard->connection_count == guard->fs->connection_count;
 }
 
-/* The attributes as the mounts with posix show them, which a mount without it must respect too. */
-static struct attrs shown_with_posix(const struct fs *fs, const struct attrs *stored,
-				     enum attrs_type type)
-{
-	struct fs_options options = *fs->options;
-
-	options.posix = true;
-	return attrs_shown(stored, type, &options);
-}
-
 /* Both functions tell whether the directory other keeps out everybody whom dir keeps out. */
 typedef bool (*covers_fn)(const struct fs *fs, const struct znode *other, const struct znode *dir);
 
 static bool mode_covers(const struct fs *fs, const struct znode *other, const struct znode *dir)
 {
-	struct attrs of_other = shown_with_posix(fs, &other->attrs, ATTRS_DIR);
-	struct attrs of_dir = shown_with_posix(fs, &dir->attrs, ATTRS_DIR);
+	struct attrs of_other = attrs_shown(&other->attrs, ATTRS_DIR, fs->options);
+	struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, fs->options);
 
 	return attrs_enter_within(&of_other, &of_dir);
 }
@@ -103,12 +93,12 @@ bool link_guard_confine(const struct link_guard *guard, const struct znode *sour
 			struct attrs *attrs)
 {
 	enum attrs_type type = attrs_show_link(attrs, &source->stat) ? ATTRS_LINK : ATTRS_FILE;
-	struct attrs shown = shown_with_posix(guard->fs, attrs, type);
+	struct attrs shown = attrs_shown(attrs, type, guard->fs->options);
 	mode_t mode = shown.mode;
 
 	for (size_t i = 0; i < guard->source_count; i++) {
 		const struct znode *dir = guard->dirs[i];
-		struct attrs of_dir = shown_with_posix(guard->fs, &dir->attrs, ATTRS_DIR);
+		struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, guard->fs->options);
 
 		if (!keeps_acl(guard, dir, source))
 			return false;
@@ -118,8 +108,6 @@ bool link_guard_confine(const struct link_guard *guard, const struct znode *sour
 	}
 	if (shown.mode == mode)
 		return true;
-	attrs_merge(
-		attrs,
-		&(struct attrs){.has = ATTRS_TYPE | ATTRS_MODE, .type = type, .mode = shown.mode});
+	attrs_merge(attrs, &shown);
 	return type != ATTRS_LINK; /* the kernel ignores the mode of a link */
 }

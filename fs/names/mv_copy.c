@@ -6,6 +6,7 @@
 
 #include "fs/core/birth.h"
 #include "fs/core/name.h"
+#include "fs/core/privacy.h"
 #include "fs/core/protect.h"
 #include "fs/core/reply.h"
 #include "fs/file/file.h"
@@ -159,17 +160,37 @@ static bool would_outlive(const struct fs *fs, session_id_t owner)
 			  owner == zk_client_session_id(client_session(fs->client)));
 }
 
+/* mv(1) keeps modes, so a mount with a login narrows the copy again where that is due. */
+static bool would_widen(const struct visit *visit, const struct zk_get_acl_response *response)
+{
+	const struct walk *walk = visit->walk;
+	const struct fs *fs = walk->request->fs;
+	struct zk_acls of_copy = birth_acls_of_copy(fs, bytes_of_text(walk->to), file_acls(fs));
+	struct zk_acls base;
+	struct attrs attrs;
+	struct buf memory;
+	bool is_wider;
+
+	(void)attrs_read(&response->acls, response->stat.aversion, &attrs); /* else it is blank */
+	if (!identity_entry(&fs->identity))
+		attrs.narrowing = (struct narrowing){0};
+	buf_init(&memory, SIZE_MAX); /* the reply bounds it */
+	base = privacy_base(&response->acls, &attrs, &memory);
+	is_wider = !protect_allows_copy(&base, &of_copy) ||
+		   (is_top(visit) && !protect_allows_copy(&base, &walk->target_acls));
+	buf_release(&memory);
+	return is_wider;
+}
+
 static int judge_znode(const struct visit *visit, const struct zk_reply *reply,
 		       const struct zk_get_acl_response *response)
 {
 	const struct walk *walk = visit->walk;
 	struct fs *fs = walk->request->fs;
-	struct zk_acls of_copy = birth_acls_of_copy(fs, bytes_of_text(walk->to), file_acls(fs));
 	struct zk_kind kind =
 		ttl_kind_in_reply(fs, bytes_of_text(visit->path), reply, response->stat.czxid);
 
-	if (!protect_allows_copy(&response->acls, &of_copy) ||
-	    (is_top(visit) && !protect_allows_copy(&response->acls, &walk->target_acls)))
+	if (would_widen(visit, response))
 		return refuse(visit, EACCES, "get a wider ACL");
 	if (walk->scope != MV_COPY_ALL && is_top(visit))
 		return 0;

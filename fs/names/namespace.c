@@ -15,10 +15,10 @@
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
 #include "fs/lock/lock.h"
 #include "fs/names/edit.h"
-#include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -103,7 +103,7 @@ static void on_turn(void *data, int error)
 static void op_change(struct op *op, place_then_fn on_place)
 {
 	op->on_place = on_place;
-	file_after_released(op->fs, on_turn, op);
+	file_before_change(op->fs, &op->request->caller, NULL, on_turn, op);
 }
 
 static void op_take_place(struct op *op, const struct place *place)
@@ -154,7 +154,7 @@ static void note_missing(struct fs *fs, pid_t thread)
 /* Whether the kernel has checked the mode of a directory that has been replaced since. */
 static bool has_passed_other_dir(const struct op *op)
 {
-	return !op->dir->attached && op->fs->options->posix && op->request->caller.user != 0;
+	return !op->dir->attached && op->request->caller.user != 0;
 }
 
 static void answer_found(struct op *op, struct node *node)
@@ -278,7 +278,7 @@ static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *z
 	struct op *op = data;
 
 	if (!error)
-		error = birth_in_dir(&op->birth, op->fs, znode, &op->request->caller,
+		error = birth_in_dir(&op->birth, znode, op_path(op), &op->request->caller,
 				     op->file_mode);
 	on_birth_prepared(op, error);
 }
@@ -291,9 +291,9 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 	op_take_place(op, place);
 	if (!op->has_mode)
 		op->mode = (struct create_mode){0};
-	birth_init(&op->birth, op->fs->options);
+	birth_init(&op->birth, op->fs);
 	op->on_birth = then;
-	if (!op->fs->options->posix || place->kind != PLACE_ZNODE) {
+	if (place->kind != PLACE_ZNODE) {
 		root_guard(op->fs, op_path(op), on_birth_prepared, op);
 		return;
 	}
@@ -332,7 +332,6 @@ static void on_defaults_known(void *data, int error)
 	}
 	edit_warn_if_late(op->request, op->dir, op_path(op), &op->birth.acls,
 			  !op->has_mode && !op->birth.is_ephemeral);
-	edit_warn_of_side_file(op->fs, op->path, &op->birth.acls);
 	make_file(op);
 }
 
@@ -342,7 +341,7 @@ static void make_znode_file(struct op *op)
 	const struct predecessor *old = op_predecessor(op);
 
 	if (old && edit_needs_default_acl(old))
-		birth_refresh(&op->birth, op->fs, op_path(op), on_defaults_known, op);
+		birth_refresh(&op->birth, op_path(op), on_defaults_known, op);
 	else
 		on_defaults_known(op, 0);
 }
@@ -392,6 +391,8 @@ void namespace_mknod(struct request *request, struct node *dir, const char *show
 	op_change(op, on_create_place);
 }
 
+static void make_dir_or_link(struct op *op);
+
 /* Of a directory or a link. */
 static void on_made(struct request *request, const struct zk_reply *reply, void *data)
 {
@@ -405,7 +406,10 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	if (error) {
 		ttl_explain_refusal(fs, &op->mode, reply);
 		change_own_end(fs, ZK_EVENT_NODE_CREATED, op_path(op), false);
-		op_fail(op, error);
+		if (birth_is_outdated(&op->birth, reply))
+			make_dir_or_link(op);
+		else
+			op_fail(op, error);
 		return;
 	}
 	znode_created(fs, created.path, bytes_of_text(op->target), &created.stat);
@@ -414,6 +418,9 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 	op->made = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
 			    created.stat.czxid);
 	node_hold(op->made);
+	/* This is how `cp -r` begins a directory: see is_unchosen_mode in attr.c. */
+	if (request->caller.umask == 002 && op->file_mode == (S_IFDIR | 0755))
+		birth_note_creator(&op->birth, op->made, &request->caller);
 	change_own_end_as(fs, ZK_EVENT_NODE_CREATED, op_path(op), created.path, 0);
 	file_locked_by_name(fs, op->made, &request->caller);
 	op_entry(op, op->made);
@@ -428,17 +435,18 @@ static void send_create(void *data, int error)
 		op_fail(op, error);
 		return;
 	}
-	zk_request_create(&zk_request, op_path(op), bytes_of_text(op->target), &op->birth.acls,
-			  name_mode_flags(&op->mode), op->mode.ttl_ms);
+	birth_build(&op->birth, &zk_request, op_path(op), bytes_of_text(op->target),
+		    name_mode_flags(&op->mode), op->mode.ttl_ms);
 	zk_request.session_bound = op->mode.ephemeral;
 	change_own_begin(op->fs, ZK_EVENT_NODE_CREATED, op_path(op));
 	if (request_submit(op->request, &zk_request, on_made, op))
-		birth_after_create(&op->birth, op->fs, op_path(op), op->mode.sequential);
+		birth_after_create(&op->birth, op_path(op), op->mode.sequential);
 }
 
 static void make_dir_or_link(struct op *op)
 {
-	birth_refresh(&op->birth, op->fs, op_path(op), send_create, op);
+	birth_prepare(&op->birth, op_path(op), bytes_size(bytes_of_text(op->target)), send_create,
+		      op);
 }
 
 static void on_mkdir_place(void *data, int error, const struct place *place)

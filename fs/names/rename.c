@@ -13,13 +13,14 @@
  *	.data of D    set D to the value, delete source
  *	in a mode     create as the mode says, delete source
  *
- * rename_kind.c chooses the lifetime of the target. An edit (fs/names/edit.h) never gives it a
- * wider ACL.
+ * An edit (fs/names/edit.h) keeps the target's ACL, unless the new file's mode is more private. Any
+ * other rename keeps it if it has no more readers than the source's. Both compare the base of the
+ * ACLs (fs/core/privacy.h). rename_kind.c chooses the lifetime of the target.
  *
  * Before the source is deleted, a rename marker is created and deleted where the target can have
  * one (src/zk/rename_marker.h).
  *
- * With the option posix the mtime stays. A setData can't do that, so a setACL follows it.
+ * A source with stored attributes keeps its mtime. A setData can't do that, so a setACL follows it.
  *
  * The delete names the version of the value that was read, and the multi expects the czxids of the
  * source and the target. If another client is faster, the rename begins again with what is there:
@@ -43,8 +44,10 @@
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
 #include "fs/core/place.h"
+#include "fs/core/privacy.h"
 #include "fs/core/protect.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/names/edit.h"
 #include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
@@ -57,8 +60,10 @@ static void release(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
 
-	if (renaming->source)
+	if (renaming->source) {
+		temporary_resume(fs, renaming->source);
 		node_drop(fs, renaming->source);
+	}
 	node_drop(fs, renaming->dir);
 	node_drop(fs, renaming->to_dir);
 	predecessor_drop(renaming->moved);
@@ -78,15 +83,11 @@ void rename_finish(struct renaming *renaming, int error)
 	release(renaming);
 }
 
-/* Use the permissions of acls, and the attributes in text. */
-static void take_acls(struct renaming *renaming, const struct zk_acls *acls, struct bytes text)
+static void take_acls(struct renaming *renaming, const struct zk_acls *acls)
 {
-	struct buf memory;
-
-	buf_init(&memory, SIZE_MAX); /* replies bound it */
-	renaming->acls = attrs_join_text(acls, text, &memory);
-	buf_release(&renaming->acl_memory);
-	renaming->acl_memory = memory;
+	buf_reset(&renaming->acl_memory);
+	buf_append(&renaming->acl_memory, acls->encoded.data, bytes_size(acls->encoded));
+	renaming->acls = (struct zk_acls){acls->count, buf_bytes(&renaming->acl_memory)};
 }
 
 static bool is_foreign(const struct renaming *renaming, const struct zk_stat *stat)
@@ -114,31 +115,11 @@ static void set_replaced(struct renaming *renaming, struct predecessor *replaced
 
 /* ---- the ACLs ---- */
 
-/* The source's attributes get a stamp for the target, which keeps the mtime. */
-static void stamp_acls(struct renaming *renaming)
-{
-	char memory[ATTRS_TEXT_SIZE_MAX];
-
-	attrs_stamp_new(&renaming->attrs, to_path(renaming), renaming->value->size, 0);
-	take_acls(renaming, &renaming->acls, attrs_format(&renaming->attrs, memory));
-}
-
-static void keep_target_attrs(struct renaming *renaming)
-{
-	struct attrs attrs = edit_kept_attrs(renaming->fs, &renaming->replaced->attrs);
-	char memory[ATTRS_TEXT_SIZE_MAX];
-
-	if (attrs.has && !(renaming->attrs.has & ATTRS_ACCESS))
-		take_acls(renaming, &renaming->acls, attrs_format(&attrs, memory));
-}
-
 static void create_target(struct renaming *renaming)
 {
 	const struct predecessor *old = renaming->replaced;
 
 	rename_choose_kind(renaming);
-	if (old)
-		keep_target_attrs(renaming);
 	if (old && renaming->target == TARGET_EXPOSED && is_foreign(renaming, &old->stat)) {
 		edit_warn(renaming->fs, renaming->to,
 			  "a rename can't give it another mode, owner or ACL, because it is an "
@@ -152,148 +133,204 @@ static void create_target(struct renaming *renaming)
 	}
 }
 
-/* The old ACL has readers that the source omits, so the target gets the ACL of the source. */
-static void create_with_source_acl(struct renaming *renaming, const struct zk_acls *old)
+static enum attrs_type source_type(const struct renaming *renaming)
 {
-	if (!edit_is_temporary(renaming->moved)) {
-		create_target(renaming);
-	} else if (protect_is_within(&renaming->acls, old)) {
-		edit_warn_of_lost_readers(renaming->fs, renaming->to);
-		create_target(renaming);
-	} else {
-		edit_warn(renaming->fs, renaming->to,
-			  "a program may not replace it with a new file, because its ACL and the "
-			  "default one each permit something that the other does not; write it in "
-			  "place");
-		rename_finish(renaming, EACCES);
-	}
+	return renaming->source ? node_type(renaming->source) : ATTRS_FILE;
 }
 
-/* The old file is gone, and no editor restores it after a failure. So the ACL is narrowed. */
-static void create_with_common_acl(struct renaming *renaming, const struct zk_acls *old)
+static struct attrs shown_of(const struct renaming *renaming, const struct attrs *attrs)
 {
-	int32_t own_perms = birth_own_perms(renaming->fs->options, &renaming->acls).certain;
-	struct zk_acls common;
+	return attrs_shown(attrs, source_type(renaming), renaming->fs->options);
+}
+
+/* The target as the kernel would show it, but without the mark of an ephemeral. */
+static struct attrs shown_of_old(const struct renaming *renaming, const struct predecessor *old)
+{
+	enum attrs_type type = attrs_show_link(&old->attrs, &old->stat) ? ATTRS_LINK : ATTRS_FILE;
+	struct attrs shown = attrs_shown(&old->attrs, type, renaming->fs->options);
+
+	if (old->stat.ephemeral_owner)
+		shown.mode &= ~(mode_t)S_ISVTX;
+	return shown;
+}
+
+static bool is_more_private(const struct renaming *renaming, const struct predecessor *old)
+{
+	struct attrs source = shown_of(renaming, &renaming->attrs);
+	struct attrs target = shown_of_old(renaming, old);
+
+	return attrs_are_private(&source) && !attrs_are_private(&target);
+}
+
+/* Whether the ACL acls, apart from a narrowing, has no readers that the source's lacks. */
+static bool is_as_strict(const struct renaming *renaming, const struct zk_acls *acls,
+			 const struct attrs *attrs)
+{
+	struct buf memory[2];
+	struct zk_acls source, target;
+	bool is_strict;
+
+	buf_init(&memory[0], SIZE_MAX); /* replies bound both */
+	buf_init(&memory[1], SIZE_MAX);
+	source = privacy_base(&renaming->acls, &renaming->attrs, &memory[0]);
+	target = privacy_base(acls, attrs, &memory[1]);
+	is_strict = acls->count > 0 ? protect_allows(&source, &target) : protect_is_public(&source);
+	buf_release(&memory[0]);
+	buf_release(&memory[1]);
+	return is_strict;
+}
+
+/* Nobody has chosen that a temporary file begins with the mode 600, or that it has the old mode. */
+static void drop_needless_attrs(struct renaming *renaming)
+{
+	const struct predecessor *old = renaming->replaced;
+	struct attrs wanted = renaming->attrs;
+	struct attrs none = wanted;
+
+	none.has = 0;
+	wanted.has &= ATTRS_ACCESS | ATTRS_MTIME;
+	if (old && !old->attrs.has && wanted.mode == shown_of(renaming, &none).mode)
+		wanted.has &= ~(unsigned)ATTRS_MODE;
+	if (!attrs_after(&none, &wanted, source_type(renaming), renaming->fs->options).has)
+		renaming->attrs.has = 0;
+}
+
+/*
+ * Choose the ACL to create the target with: acls, which of_acls describes. It stays as it is if
+ * is_kept, and otherwise follows the mode and the directory.
+ */
+static void compose(struct renaming *renaming, const struct zk_acls *acls,
+		    const struct attrs *of_acls, bool is_kept)
+{
+	const struct fs *fs = renaming->fs;
+	struct attrs *attrs = &renaming->attrs;
 	struct buf memory;
 
-	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	common = protect_common(&renaming->acls, own_perms, old, &memory);
-	if (common.count > 0) {
-		edit_warn_of_lost_readers(renaming->fs, renaming->to);
-		take_acls(renaming, &common, attrs_text_of(&renaming->acls));
-		create_target(renaming);
-	} else {
-		edit_warn(
-			renaming->fs, renaming->to,
-			"a program has removed it and may not replace it, because its ACL and the "
-			"default one have nothing in common");
+	attrs->narrowing = of_acls->narrowing;
+	attrs->is_protected = of_acls->is_protected;
+	if (edit_is_temporary(renaming->moved))
+		drop_needless_attrs(renaming);
+	attrs_stamp_new(attrs, to_path(renaming), renaming->value->size, 0);
+	buf_init(&memory, SIZE_MAX); /* replies bound it */
+	renaming->acls = is_kept ? privacy_apply(fs->options, NULL, acls, attrs, true, 0, &memory)
+				 : privacy_for_move(fs, to_path(renaming), acls, attrs,
+						    acls != &renaming->acls, &memory);
+	buf_release(&renaming->acl_memory);
+	renaming->acl_memory = memory;
+}
+
+static void create_with_own_acl(struct renaming *renaming)
+{
+	const struct attrs attrs = renaming->attrs;
+
+	if (renaming->target == TARGET_FILE)
+		renaming->target = TARGET_EXPOSED;
+	compose(renaming, &renaming->acls, &attrs, false);
+	create_target(renaming);
+}
+
+/* Whether the narrowing of the old file, or its absence, fits the new one. */
+static bool keeps_narrowing(const struct renaming *renaming, const struct predecessor *old)
+{
+	struct attrs source = shown_of(renaming, &renaming->attrs);
+	struct attrs target = shown_of_old(renaming, old);
+
+	if (renaming->attrs.has && attrs_are_private(&source) != attrs_are_private(&target))
+		return false;
+	if (!renaming->attrs.has && attrs_are_private(&old->attrs))
+		return false;
+	return edit_is_temporary(renaming->moved) || !renaming->attrs.narrowing.world_perms ||
+	       !protect_is_public(&old->acls);
+}
+
+/* The target exists. A setData does if neither its attributes nor its ACL change. */
+static void replace_with_old_acl(struct renaming *renaming, const struct predecessor *old)
+{
+	const struct attrs of_old = edit_old_attrs(old);
+	struct attrs target = shown_of_old(renaming, old);
+	struct attrs source;
+
+	compose(renaming, &old->acls, &of_old, keeps_narrowing(renaming, old));
+	source = shown_of(renaming, &renaming->attrs);
+	if (old->is_acl_hidden ||
+	    (!rename_changes_kind(renaming) && !attrs_differences(&source, &target) &&
+	     protect_is_same(&renaming->acls, &old->acls))) {
+		/* A time that nobody has set must not give the target its first attributes. */
+		if (!old->attrs.has && !renaming->has_stored_time &&
+		    !edit_is_temporary(renaming->moved))
+			renaming->attrs.has &= ~(unsigned)ATTRS_MTIME;
+		rename_submit(renaming);
+	} else if (protect_is_masked(&old->acls)) {
 		rename_finish(renaming, EACCES);
+	} else {
+		renaming->target = TARGET_EXPOSED;
+		create_target(renaming);
 	}
-	buf_release(&memory);
 }
 
 /* The target is absent because the caller has just removed or renamed it. */
-static void create_successor(struct renaming *renaming)
+static void create_with_old_acl(struct renaming *renaming, const struct predecessor *old)
 {
+	const struct attrs of_old = edit_old_attrs(old);
 	struct zk_acls acls;
 	struct buf memory;
 
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = edit_copy_acls(renaming->fs, renaming->replaced, &memory);
-	if (acls.count == 0) {
-		rename_finish(renaming, EACCES);
-	} else if (protect_allows(&renaming->acls, &acls)) {
-		take_acls(renaming, &acls, attrs_text_of(&renaming->acls));
+	acls = edit_copy_acls(renaming->fs, old, &memory);
+	if (acls.count > 0) {
+		compose(renaming, &acls, &of_old, keeps_narrowing(renaming, old));
 		create_target(renaming);
-	} else if (edit_is_temporary(renaming->moved)) {
-		create_with_common_acl(renaming, &acls);
 	} else {
-		create_target(renaming);
+		rename_finish(renaming, EACCES);
 	}
 	buf_release(&memory);
 }
 
-/* The target keeps its permissions, which are as strict as those of the source. */
-static void keep_target_acl(struct renaming *renaming, const struct zk_acls *acls)
-{
-	if (renaming->target != TARGET_FILE || !renaming->target_differs) {
-		rename_submit(renaming);
-	} else if (protect_is_masked(acls)) {
-		rename_finish(renaming, EACCES);
-	} else {
-		take_acls(renaming, acls, attrs_text_of(&renaming->acls));
-		renaming->target = TARGET_EXPOSED;
-		create_target(renaming);
-	}
-}
-
-/* In an edit, a masked digest with the name of this mount's user stands for this session. */
-static bool may_keep(const struct renaming *renaming, const struct zk_acls *acls)
-{
-	struct zk_acls copy;
-	struct buf memory;
-	bool allows;
-
-	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	copy = birth_copy_acls(renaming->fs->options, acls, &memory);
-	if (copy.count == acls->count && edit_is_temporary(renaming->moved))
-		acls = &copy;
-	allows = protect_allows(&renaming->acls, acls);
-	buf_release(&memory);
-	return allows;
-}
-
-static void on_target_acl(void *data, int32_t code, int error, struct znode *znode)
+/* .data has the mode and the ACL of its directory, which can't be created again. */
+static void on_data_target(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
+	struct attrs source = shown_of(renaming, &renaming->attrs);
+	struct attrs target;
 
-	if (!error && znode->acl.is_refused)
-		error = EACCES;
-	if (!error && may_keep(renaming, &znode->acl.list)) {
-		keep_target_acl(renaming, &znode->acl.list);
-	} else if (error && error != EACCES && error != ENOENT) {
+	if (error) {
 		rename_finish(renaming, error);
-	} else if (renaming->target == TARGET_DATA) {
-		rename_finish(renaming,
-			      error ? error : EACCES); /* a directory can't be created again */
-	} else if (error == ENOENT) {
-		renaming->target = TARGET_ABSENT;
-		set_replaced(renaming, NULL);
-		create_target(renaming);
-	} else {
-		renaming->target = TARGET_EXPOSED;
-		create_with_source_acl(renaming, error ? &(struct zk_acls){0} : &znode->acl.list);
+		return;
 	}
-}
-
-static void warn_if_exposed(const struct renaming *renaming)
-{
-	const struct znode *dir = renaming->target == TARGET_DATA ? renaming->to_dir->znode : NULL;
-	const struct zk_acls *acls = dir ? &dir->acl.list : NULL;
-
-	if (renaming->replaced)
-		acls = &renaming->replaced->acls;
-	if (acls && acls->count > 0 && renaming->tries == 0)
-		edit_warn_if_exposed(renaming->fs, renaming->to, acls, renaming->from,
-				     &renaming->acls);
+	target = shown_of(renaming, &znode->attrs);
+	if (attrs_add_readers(&source, &target) ||
+	    !(edit_is_temporary(renaming->moved) ||
+	      is_as_strict(renaming, &znode->acl.list, &znode->attrs)))
+		rename_finish(renaming, EACCES);
+	else
+		rename_submit(renaming);
 }
 
 /* The source's ACL is known, and so is the kind of target. */
 static void choose_acls(struct renaming *renaming)
 {
-	warn_if_exposed(renaming);
-	if (renaming->fs->options->posix && !renaming->must_copy)
-		stamp_acls(renaming);
-	if (renaming->must_copy)
+	const struct predecessor *old = renaming->replaced;
+	bool is_edit = old && edit_is_temporary(renaming->moved);
+
+	if (is_edit && old->acls.count > 0 && renaming->tries == 0)
+		edit_warn_if_exposed(renaming->fs, renaming->to, &old->acls, renaming->from,
+				     &renaming->acls);
+	if (renaming->must_copy) {
 		rename_leave_to_copy(renaming);
-	else if (renaming->target == TARGET_ABSENT && renaming->replaced)
-		create_successor(renaming);
-	else if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
-		create_target(renaming);
-	else if (protect_is_public(&renaming->acls) && !renaming->target_differs)
-		rename_submit(renaming);
-	else
-		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_target_acl, renaming);
+	} else if (renaming->target == TARGET_DATA) {
+		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_data_target, renaming);
+	} else if (!old) {
+		create_with_own_acl(renaming);
+	} else if ((!is_edit || is_more_private(renaming, old)) &&
+		   !is_as_strict(renaming, &old->acls, &old->attrs)) {
+		if (is_edit)
+			edit_warn_of_lost_readers(renaming->fs, renaming->to);
+		create_with_own_acl(renaming);
+	} else if (renaming->target == TARGET_FILE) {
+		replace_with_old_acl(renaming, old);
+	} else {
+		create_with_old_acl(renaming, old);
+	}
 }
 
 /* Make the next znode_get of path wait for an ACL that is read now. */
@@ -304,38 +341,6 @@ static void distrust_acl(struct fs *fs, struct bytes path)
 }
 
 /* ---- looking at source and target ---- */
-
-/* Whether mounts with posix would let more users read the value under the target's attributes. */
-static bool would_reveal(const struct renaming *renaming, const struct attrs *of_target)
-{
-	struct fs_options options = *renaming->fs->options;
-	struct attrs source;
-	struct attrs target;
-
-	if (!options.posix && !(renaming->attrs.has & ATTRS_MODE))
-		return false;
-	options.posix = true;
-	source = attrs_shown(&renaming->attrs, ATTRS_FILE, &options);
-	target = attrs_shown(of_target, ATTRS_FILE, &options);
-	return attrs_add_readers(&source, &target);
-}
-
-static void compare_attrs(struct renaming *renaming, const struct znode *znode)
-{
-	const struct fs_options *options = renaming->fs->options;
-	enum attrs_type type = node_shows_link(renaming->fs, znode) ? ATTRS_LINK : ATTRS_FILE;
-	struct attrs target = attrs_shown(&znode->attrs, type, options);
-	struct attrs source =
-		attrs_shown(&renaming->attrs,
-			    renaming->source ? node_type(renaming->source) : ATTRS_FILE, options);
-
-	if (znode->stat.ephemeral_owner)
-		target.mode &= ~(mode_t)S_ISVTX;
-	/* A target whose ACL is hidden can't be created again with it. */
-	renaming->target_differs =
-		!znode->acl.is_refused && (options->posix ? attrs_differences(&source, &target) != 0
-							  : would_reveal(renaming, &znode->attrs));
-}
 
 /* A program that only swaps or rotates files makes no edit, so each keeps its own ACL. */
 static void find_predecessor(struct renaming *renaming)
@@ -371,8 +376,6 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		renaming->target_czxid = znode->stat.czxid;
 		renaming->mode = (struct create_mode){0};
 		set_replaced(renaming, edit_describe(renaming->request, renaming->to_dir, znode));
-		compare_attrs(renaming, znode);
-		renaming->target_differs |= rename_changes_kind(renaming);
 		choose_acls(renaming);
 	}
 }
@@ -384,14 +387,6 @@ static void on_target_settled(void *data, int error)
 	/* Handles of the target are about to lose their name, and keep their errors. */
 	(void)error;
 	znode_get_shown(renaming->fs, to_path(renaming), on_target, renaming);
-}
-
-/* .data has the mode of its directory, and is no link. */
-static int check_data_target(const struct renaming *renaming)
-{
-	if (renaming->source && renaming->source->is_link)
-		return EPERM;
-	return would_reveal(renaming, &renaming->to_dir->attrs) ? EACCES : 0;
 }
 
 static void look_at_target(struct renaming *renaming)
@@ -419,6 +414,23 @@ static void look_at_target(struct renaming *renaming)
 
 static void rename_tree(struct renaming *renaming);
 
+/* The time of a temporary file is that of the rename, unless its creator has set one. */
+static void take_source_attrs(struct renaming *renaming, const struct znode *znode)
+{
+	struct attrs attrs = node_attrs_to_keep(znode, false);
+
+	renaming->has_stored_time =
+		attrs_mtime_holds(&znode->attrs, from_path(renaming), &znode->stat, false);
+	if (edit_is_temporary(renaming->moved) && !renaming->has_stored_time)
+		attrs.has &= ~(unsigned)ATTRS_MTIME;
+	if (renaming->source)
+		attrs = attrs_after(&attrs, &renaming->source->due, source_type(renaming),
+				    renaming->fs->options);
+	if (znode->stat.ephemeral_owner)
+		attrs.mode &= ~(mode_t)S_ISVTX;
+	renaming->attrs = attrs;
+}
+
 static void on_source(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct renaming *renaming = data;
@@ -442,17 +454,14 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	/* The kernel may have cached the attributes from before another client's setACL. */
 	if (renaming->source && renaming->source->stat.aversion != znode->stat.aversion)
 		inval_inode(renaming->fs, renaming->source->nodeid);
-	take_acls(renaming, &znode->acl.list, attrs_text_of(&znode->acl.list));
-	renaming->attrs = node_attrs_to_keep(znode, false);
-	if (znode->stat.ephemeral_owner)
-		renaming->attrs.mode &= ~(mode_t)S_ISVTX;
+	take_acls(renaming, &znode->acl.list);
+	take_source_attrs(renaming, znode);
 	value_drop(renaming->value);
 	renaming->value = value_hold(znode->value);
 	renaming->stat = znode->stat;
-	if (znode->attrs_are_lost)
-		stamp_acls(renaming); /* the target stays private, also without posix */
-	error = renaming->target == TARGET_DATA ? check_data_target(renaming) : 0;
-	if (!error)
+	if (renaming->target == TARGET_DATA && source_type(renaming) == ATTRS_LINK)
+		error = EPERM;
+	else
 		error = rename_check_kind(renaming);
 	if (error)
 		rename_finish(renaming, error);
@@ -566,10 +575,14 @@ static void on_to_place(void *data, int error, const struct place *place)
 		rename_finish(renaming, 0);
 		return;
 	}
-	if (error)
+	if (error) {
 		rename_finish(renaming, error);
-	else
-		file_after_released(renaming->fs, on_turn, renaming);
+		return;
+	}
+	if (!(renaming->flags & RENAME_EXCHANGE))
+		temporary_pause(renaming->fs, renaming->source);
+	file_before_change(renaming->fs, &renaming->request->caller, renaming->source, on_turn,
+			   renaming);
 }
 
 /* For .data it is EXDEV: mv(1) copies it, and removes it afterwards. */
@@ -608,8 +621,7 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 {
 	struct renaming *renaming;
 
-	if (flags && flags != RENAME_NOREPLACE &&
-	    (flags != RENAME_EXCHANGE || !request->fs->options->posix)) {
+	if (flags && flags != RENAME_NOREPLACE && flags != RENAME_EXCHANGE) {
 		request_reply_error(request, EINVAL);
 		return;
 	}

@@ -36,8 +36,8 @@ struct renaming {
 	size_t source_at;    /* the position of the first operation on the source in that multi */
 	struct buf acl_memory;
 	struct zk_acls acls;       /* the source's; then those to create the target with */
-	struct attrs attrs;        /* the source's, with its mtime */
-	bool target_differs;       /* in its type, mode, owner or group */
+	struct attrs attrs;        /* the source's; then the target's */
+	bool has_stored_time;      /* the source's mtime is not just that of its znode */
 	zxid_t set_mzxid;          /* of the target, after a setData; 0: none, or not known */
 	int32_t set_aversion;      /* with set_mzxid */
 	bool must_copy;            /* no multi can do it */

@@ -11,6 +11,7 @@
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
 #include "fs/names/edit.h"
 #include "fs/names/mv_copy.h"
@@ -125,7 +126,8 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 	/* A temporary file that has only got a new name is still one. */
 	if (renaming->source && renaming->target == TARGET_ABSENT && !renaming->replaced &&
 	    edit_is_temporary(renaming->moved))
-		renaming->source->creator = (struct creator){renaming->moved->remover, czxid, 0};
+		renaming->source->creator = (struct creator){
+			.caller = renaming->moved->remover, .czxid = czxid, .is_default = true};
 	move_node(renaming, to_path(renaming), czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	if (renaming->target == TARGET_EXPOSED)
@@ -169,13 +171,15 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	else
 		target_set(renaming, reply);
 	/* The file may have the lifetime or the mode of the one that it has replaced. */
-	if (renaming->source && renaming->replaced)
+	if (renaming->source && (renaming->replaced || renaming->source->due.has))
 		inval_inode(renaming->fs, renaming->source->nodeid);
 	/* Others may just have made a directory of the source, or of the target. */
 	if (renaming->source && renaming->source->attached &&
 	    (renaming->value->is_null || renaming->target == TARGET_FILE))
 		change_check_type(renaming->fs, renaming->source);
-	if (renaming->fs->options->posix && renaming->set_mzxid && renaming->source &&
+	if (renaming->source)
+		temporary_renamed(renaming->fs, renaming->source);
+	if ((renaming->attrs.has & ATTRS_MTIME) && renaming->set_mzxid && renaming->source &&
 	    renaming->source->attached)
 		keep_time(renaming);
 	else

@@ -19,6 +19,7 @@
 #include "fs/core/inval.h"
 #include "fs/core/listing.h"
 #include "fs/core/name.h"
+#include "fs/core/privacy.h"
 #include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -105,6 +106,7 @@ static char *new_path(const struct move *move, const char *path)
 /* One znode on its way. */
 struct step {
 	struct fs *fs;
+	const struct move *move;
 	const struct subtree_item *item;
 	struct bytes from;
 	struct bytes to;
@@ -122,6 +124,7 @@ static void each(struct tree_renaming *renaming, struct step step,
 		list_for_each (&renaming->moves[i].subtree->items, at) {
 			char *path;
 
+			step.move = &renaming->moves[i];
 			step.item = list_item(at, struct subtree_item, link);
 			path = new_path(&renaming->moves[i], step.item->path);
 			step.from = bytes_of_text(step.item->path);
@@ -309,13 +312,37 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 static struct attrs attrs_to_keep(const struct subtree_item *item)
 {
 	struct attrs attrs = item->attrs;
-	struct attrs newest = {0};
+	struct attrs newest;
 
-	(void)attrs_parse(attrs_text_of(&item->acls), &newest); /* the cache has warned of it */
+	(void)attrs_read(&item->acls, item->newest_stat.aversion, &newest); /* the cache warns */
 	if (!attrs_mtime_holds(&newest, bytes_of_text(item->path), &item->stat, !item->is_file))
 		newest.has &= ~(unsigned)ATTRS_MTIME;
 	attrs_merge(&attrs, &newest);
+	attrs.narrowing = newest.narrowing;
 	return attrs;
+}
+
+static bool has_private_ancestor(const struct subtree_item *item)
+{
+	while ((item = item->parent)) {
+		const struct attrs attrs = attrs_to_keep(item);
+
+		if (attrs_are_private(&attrs))
+			return true;
+	}
+	return false;
+}
+
+/* The ACL changes only on the way into a private directory, or out of one. */
+static struct zk_acls acls_to_keep(const struct step *step, struct attrs *attrs, struct buf *memory)
+{
+	const struct fs *fs = step->fs;
+	bool is_inside = privacy_is_inside(fs, bytes_of_text(step->move->to));
+	bool stays_narrowed = attrs->narrowing.world_perms &&
+			      (attrs_are_private(attrs) || has_private_ancestor(step->item));
+
+	return privacy_apply(fs->options, is_inside ? identity_entry(&fs->identity) : NULL,
+			     &step->item->acls, attrs, is_inside || stays_narrowed, 0, memory);
 }
 
 /* The stamp must foresee the children and the skipped numbers. */
@@ -342,12 +369,7 @@ static void add_create(const struct step *step)
 
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
 	attrs.stamp = new_stamp(step, skipped);
-	/* The cache keeps a private mode that a setACL has removed. */
-	if (step->fs->options->posix ||
-	    ((attrs.has & ATTRS_MODE) && bytes_is_null(attrs_text_of(&item->acls))))
-		acls = attrs_join(&item->acls, &attrs, &memory);
-	else
-		acls = attrs_join_text(&item->acls, attrs_text_of(&item->acls), &memory);
+	acls = acls_to_keep(step, &attrs, &memory);
 	zk_request_multi_create_ttl(step->multi, step->to, value_data(item->value), &acls,
 				    name_mode_flags(&mode), mode.ttl_ms);
 	skip_append(step->skips, step->fs, step->multi, step->to, skipped);
@@ -396,7 +418,8 @@ static void submit(struct tree_renaming *renaming)
 			leave_to_copy(renaming);
 		return;
 	}
-	/* After a lost connection the source may consist of other znodes, with the same versions.
+	/*
+	 * After a lost connection the source may consist of other znodes, with the same versions.
 	 */
 	zk_request.connection_bound = true;
 	zk_request.losses = renaming->losses;

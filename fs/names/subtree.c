@@ -21,7 +21,7 @@ enum {
 	ACL_SIZE_MAX = 1 << 20,
 };
 
-static void add_item(struct subtree *subtree, char *path);
+static void add_item(struct subtree *subtree, const struct subtree_item *parent, char *path);
 
 void subtree_free(struct subtree *subtree)
 {
@@ -105,7 +105,7 @@ static void on_children(void *data, int32_t code, int error, struct znode *znode
 		else if (subtree->count >= SUBTREE_COUNT_MAX)
 			fail(subtree, EXDEV);
 		else
-			add_item(subtree, zk_path_join(bytes_of_text(item->path), name));
+			add_item(subtree, item, zk_path_join(bytes_of_text(item->path), name));
 	}
 	one_less(subtree);
 }
@@ -155,12 +155,13 @@ static void on_settled(void *data, int error)
 }
 
 /* Add an item, which owns path. */
-static void add_item(struct subtree *subtree, char *path)
+static void add_item(struct subtree *subtree, const struct subtree_item *parent, char *path)
 {
 	struct fs *fs = subtree->request->fs;
 	struct node *node = node_of_path(fs, bytes_of_text(path));
 	struct subtree_item *item = mem_zalloc(sizeof(*item));
 
+	item->parent = parent;
 	item->path = path;
 	item->subtree = subtree;
 	buf_init(&item->acl_buf, ACL_SIZE_MAX);
@@ -190,6 +191,6 @@ void subtree_read(struct request *request, struct bytes path, size_t size_max,
 	list_init(&subtree->items);
 	request_hold(request);
 	subtree->pending = 1; /* until the first item has been added */
-	add_item(subtree, bytes_dup(path));
+	add_item(subtree, NULL, bytes_dup(path));
 	one_less(subtree);
 }

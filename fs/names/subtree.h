@@ -12,14 +12,15 @@ enum { SUBTREE_COUNT_MAX = 2000 };
 
 struct subtree_item {
 	struct list link;
+	const struct subtree_item *parent; /* NULL for the top */
 	char *path;
 	struct value *value;
 	bool is_file; /* shown as one */
 	struct zk_stat stat;
 	struct attrs attrs; /* with its mtime */
 	struct zk_kind kind;
-	struct zk_stat
-		newest_stat; /* it came with the ACL: the cache may miss unreadable children */
+	/* It came with the ACL: the cache may miss unreadable children. */
+	struct zk_stat newest_stat;
 	size_t child_count;
 	bool is_queue; /* it has a sequential child (fs/names/skip.h) */
 	struct buf acl_buf;

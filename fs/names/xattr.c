@@ -15,6 +15,7 @@
 #include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/lock/lock.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
@@ -176,7 +177,7 @@ struct op {
 	size_t size; /* of the caller's buffer; 0: only the size is wanted */
 	int tries;
 	char *text;                             /* ACTION_SET_ACL */
-	struct caller_credentials *credentials; /* ACTION_SET_ACL, with the option posix */
+	struct caller_credentials *credentials; /* ACTION_SET_ACL */
 };
 
 static struct op *op_begin(struct request *request, struct node *node, enum action action,
@@ -405,6 +406,8 @@ static void on_acl_set(struct request *request, const struct zk_reply *reply, vo
 	struct op *op = data;
 
 	znode_doubt(request->fs, op_path(op));
+	/* The shown mode can depend on the ACL. The kernel raises the event itself. */
+	change_invalidate_attrs(request->fs, op_path(op));
 	if (reply->code == ZK_BADVERSION && ++op->tries < TRIES_MAX)
 		set_acl(op);
 	else
@@ -507,7 +510,7 @@ static void run(struct op *op)
 	else if (node_is_unborn(op->node))
 		file_settle(op->node, on_settled, op);
 	else if (op->action != ACTION_GET)
-		file_after_released(op->request->fs, on_settled, op);
+		file_before_change(op->request->fs, &op->request->caller, op->node, on_settled, op);
 	else
 		on_settled(op, 0);
 }
@@ -555,8 +558,7 @@ void xattr_set(struct request *request, struct node *node, const char *name, con
 	}
 	op = op_begin(request, node, ACTION_SET_ACL, own);
 	op->text = mem_dup(value, size);
-	if (request->fs->options->posix)
-		op->credentials = credentials_new(request);
+	op->credentials = credentials_new(request);
 	run(op);
 }
 

@@ -31,9 +31,8 @@ static struct lookup *lookup_begin(struct request *request, struct old *dir, con
 /* In a directory whose mode has changed since, each user's lookup must come here. */
 static double entry_timeout(const struct old *dir)
 {
-	if (dir && ((attrs_differences(&dir->attrs, &dir->last_attrs) |
-		     attrs_differences(&dir->attrs, &dir->newest_attrs)) &
-		    ATTRS_ACCESS))
+	if (dir && !(attrs_are_shown_alike(&dir->attrs, &dir->last_attrs) &&
+		     attrs_are_shown_alike(&dir->attrs, &dir->newest_attrs)))
 		return 0;
 	return OLD_ENTRY_MS / 1000.0;
 }
@@ -211,7 +210,7 @@ static void look_in_znode(struct request *request, struct old *dir, void *data, 
 		old_get(dir, OLD_NAMES, on_names, lookup);
 	else if (meaning == NAME_DATA)
 		old_get(dir, OLD_VALUE, on_value, lookup);
-	else if (meaning == NAME_ZKFS && request->fs->options->posix)
+	else if (meaning == NAME_ZKFS)
 		end_with(lookup, OLD_ZKFS);
 	else
 		lookup_end(lookup, ENOENT);

@@ -194,11 +194,14 @@ void old_trim(struct past *past)
 
 /* ---- attributes ---- */
 
-struct attrs old_attrs_of(const struct zk_acls *acls)
+struct attrs old_attrs_of(const struct zk_acls *acls, int32_t aversion, bool is_root)
 {
 	struct attrs attrs = {0};
 
-	return attrs_parse(attrs_text_of(acls), &attrs) ? attrs : (struct attrs){0};
+	if (acls->count > 0)
+		(void)attrs_read(acls, aversion, &attrs); /* a malformed entry counts as none */
+	attrs.is_root = is_root;
+	return attrs;
 }
 
 uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid)

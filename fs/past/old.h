@@ -113,8 +113,8 @@ static inline struct jute_strings old_names(const struct value *names)
 	return (struct jute_strings){.count = INT32_MAX, .encoded = value_data(names)};
 }
 
-/* The stored attributes in an ACL; none if they are malformed. */
-struct attrs old_attrs_of(const struct zk_acls *acls);
+/* The attributes in an ACL of an answer, which may be null. */
+struct attrs old_attrs_of(const struct zk_acls *acls, int32_t aversion, bool is_root);
 
 /* No inode of the present, or of another zxid, has the same number. */
 uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid);

@@ -98,7 +98,7 @@ static void find_type(struct old *old)
 	if (old == old->root || znode_is_shown_as_dir(fs, &znode))
 		old->type = ATTRS_DIR;
 	else
-		old->type = node_shows_link(fs, &znode) ? ATTRS_LINK : ATTRS_FILE;
+		old->type = node_shows_link(&znode) ? ATTRS_LINK : ATTRS_FILE;
 	old->has_type = true;
 }
 
@@ -123,9 +123,9 @@ static int take_answer(struct old *old, const struct zk_past_znode *znode)
 	}
 	old->has_stat = true;
 	old->stat = *stat;
-	old->attrs = old_attrs_of(&znode->acls);
-	old->last_attrs = old_attrs_of(&znode->last_acls);
-	old->newest_attrs = old_attrs_of(&znode->newest_acls);
+	old->attrs = old_attrs_of(&znode->acls, stat->aversion, old == old->root);
+	old->last_attrs = old_attrs_of(&znode->last_acls, stat->aversion, old == old->root);
+	old->newest_attrs = old_attrs_of(&znode->newest_acls, stat->aversion, old == old->root);
 	if (old->asked_whole != OLD_NAMES && bytes_size(znode->data) == (size_t)stat->data_length)
 		take_part(old, OLD_VALUE, &old->value, znode->data);
 	if (stat->num_children == 0)

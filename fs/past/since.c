@@ -116,11 +116,18 @@ static void forget_judged(struct since *since, struct judged *judged)
 	free(judged);
 }
 
-static bool may_list(const struct since *since, const struct zk_acls *acls)
+static bool may_list(const struct since *since, const struct zk_past_znode *dir)
 {
-	struct attrs attrs = old_attrs_of(acls);
+	const struct zk_acls *all[] = {&dir->acls, &dir->last_acls, &dir->newest_acls};
+	bool is_root = fs_is_root(since->past->fs, bytes_of_text(since->judging));
 
-	return credentials_permit(since->credentials, &attrs, ATTRS_DIR, R_OK | X_OK);
+	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+		struct attrs attrs = old_attrs_of(all[i], dir->stat.aversion, is_root);
+
+		if (!credentials_permit(since->credentials, &attrs, ATTRS_DIR, R_OK | X_OK))
+			return false;
+	}
+	return true;
 }
 
 static void note_verdict(struct since *since, enum verdict verdict)
@@ -141,9 +148,7 @@ static void on_dir(void *data, int error, const struct zk_past_answer *answer)
 	since->is_asking = false;
 	if (is_passing(error))
 		fail(since, error);
-	else if (!error && may_list(since, &answer->znode.acls) &&
-		 may_list(since, &answer->znode.last_acls) &&
-		 may_list(since, &answer->znode.newest_acls))
+	else if (!error && may_list(since, &answer->znode))
 		note_verdict(since, VERDICT_SHOWN);
 	else if (!error || error == EACCES)
 		note_verdict(since, VERDICT_HIDDEN);

@@ -89,6 +89,7 @@ struct attrs revert_shared_attrs(const struct revert_znode *znode)
 	struct attrs shared = is_like_then ? then : now;
 
 	shared.has &= ATTRS_ACCESS;
+	shared.narrowing = (struct narrowing){0};
 	shared.mode &= S_ISVTX | granted_by(other, &shared);
 	if (restricts(other) && !have_same_owner(&then, &now)) {
 		shared.has |= ATTRS_UID;

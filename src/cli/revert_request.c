@@ -51,6 +51,30 @@ static void renew_stamp(const struct revert_znode *znode, struct buf *encoded)
 	memcpy(encoded->data + at, digits, ZK_STAMP_DIGITS);
 }
 
+/* A private mode is to open the ACL again at a later chmod, if it did so for the old one. */
+static void renew_narrowing(const struct zk_past_znode *then, uint32_t aversion,
+			    struct buf *encoded)
+{
+	size_t at = attrs_find_narrowing(&then->acls, then->stat.aversion);
+	char digits[ATTRS_AVERSION_DIGITS + 1];
+
+	/* One that had ended must not begin to hold again. */
+	if (at == 0)
+		at = attrs_find_narrowing(&then->acls, (int32_t)aversion--);
+	if (at == 0)
+		return;
+	(void)snprintf(digits, sizeof(digits), "%08" PRIx32, aversion); /* it fits */
+	memcpy(encoded->data + at, digits, ATTRS_AVERSION_DIGITS);
+}
+
+/* The aversion that a final setACL expects. */
+static uint32_t aversion_before(const struct revert_znode *znode)
+{
+	if (revert_creates(znode))
+		return 0;
+	return (uint32_t)znode->now.znode.stat.aversion + znode->needs_temporary_acl;
+}
+
 /* A masked entry permits nothing here, so any hash will do. Mounts write "0". */
 static struct zk_acls acls_of(struct revert *revert, const struct revert_step *step)
 {
@@ -66,6 +90,9 @@ static struct zk_acls acls_of(struct revert *revert, const struct revert_step *s
 	}
 	if (revert_creates(step->znode))
 		renew_stamp(step->znode, encoded);
+	renew_narrowing(&step->znode->then.znode,
+			step->verb == REVERT_CREATE ? 0 : aversion_before(step->znode) + 1,
+			encoded);
 	if (step->verb == REVERT_CREATE && step->znode->needs_temporary_acl) {
 		buf_append(encoded, revert->own_entry.data, revert->own_entry.size);
 		acls.count++;
@@ -222,11 +249,8 @@ void revert_build_alone(struct revert *revert, struct zk_request *request,
 		acls = temporary_acls_of(revert, step->znode);
 		zk_request_set_acl(request, path, &acls, now->aversion);
 	} else {
-		uint32_t aversion = (uint32_t)now->aversion + step->znode->needs_temporary_acl;
-
 		acls = acls_of(revert, step);
-		zk_request_set_acl(request, path, &acls,
-				   revert_creates(step->znode) ? 0 : (int32_t)aversion);
+		zk_request_set_acl(request, path, &acls, (int32_t)aversion_before(step->znode));
 	}
 	expect_znode(request, step);
 }

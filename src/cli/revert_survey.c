@@ -127,17 +127,26 @@ static bool has_masked_entry(const struct zk_acls *acls)
 	return false;
 }
 
-/* A znode that an earlier revert has created differs from the old one in its stamp. */
+/* An earlier revert has renewed the stamp of a znode that it has created, and each narrowing. */
 static bool are_acls_equal(const struct zk_past_znode *then, const struct zk_past_znode *now)
 {
-	const char *old = then->acls.encoded.data, *new = now->acls.encoded.data;
+	const char *old = then->acls.encoded.data;
 	size_t size = bytes_size(then->acls.encoded), stamp = zk_stamp_find(&then->acls);
-	size_t rest = stamp + ZK_STAMP_DIGITS;
+	size_t narrowing = attrs_find_narrowing(&then->acls, then->stat.aversion);
+	bool are_equal;
+	char *new;
 
-	if (stamp == 0 || then->stat.czxid == now->stat.czxid ||
-	    size != bytes_size(now->acls.encoded))
-		return bytes_equal(then->acls.encoded, now->acls.encoded);
-	return memcmp(old, new, stamp) == 0 && memcmp(old + rest, new + rest, size - rest) == 0;
+	if (size != bytes_size(now->acls.encoded) ||
+	    narrowing != attrs_find_narrowing(&now->acls, now->stat.aversion))
+		return false;
+	new = mem_dup(now->acls.encoded.data, size);
+	if (stamp && then->stat.czxid != now->stat.czxid)
+		memcpy(new + stamp, old + stamp, ZK_STAMP_DIGITS);
+	if (narrowing)
+		memcpy(new + narrowing, old + narrowing, ATTRS_AVERSION_DIGITS);
+	are_equal = bytes_equal(then->acls.encoded, bytes_of(new, size));
+	free(new);
+	return are_equal;
 }
 
 /* A client that sets null data, or replaces it, has not replaced a file with a directory. */

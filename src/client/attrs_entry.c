@@ -70,6 +70,18 @@ static bool parse_type(struct bytes text, enum attrs_type *ret_type)
 	return false;
 }
 
+static bool parse_narrowing(struct bytes text, struct narrowing *ret_narrowing)
+{
+	uint64_t perms, added, aversion;
+
+	if (!parse_number(take_until(&text, '.'), 10, ZK_PERM_ALL, &perms) ||
+	    !parse_number(take_until(&text, '.'), 2, 1, &added) ||
+	    text.size != ATTRS_AVERSION_DIGITS || !parse_number(text, 16, UINT32_MAX, &aversion))
+		return false;
+	*ret_narrowing = (struct narrowing){(int32_t)(uint32_t)aversion, (uint8_t)perms, added};
+	return true;
+}
+
 static bool parse_field(struct attrs *attrs, struct bytes key, struct bytes value)
 {
 	uint64_t number = 0;
@@ -100,6 +112,8 @@ static bool parse_field(struct attrs *attrs, struct bytes key, struct bytes valu
 		field = ATTRS_CTIME;
 		is_valid = parse_number(value, 10, INT64_MAX, &number);
 		attrs->ctime_ms = (msec_t)number;
+	} else if (bytes_equal_text(key, "private")) {
+		is_valid = parse_narrowing(value, &attrs->narrowing);
 	}
 	if (attrs->has & field)
 		return false;
@@ -126,10 +140,11 @@ bool attrs_parse(struct bytes text, struct attrs *ret_attrs)
 
 struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SIZE_MAX])
 {
+	const struct narrowing *narrowing = &attrs->narrowing;
 	struct buf text;
 	size_t size;
 
-	if (!attrs->has)
+	if (!attrs->has && !narrowing->world_perms)
 		return BYTES_NULL;
 	buf_init(&text, ATTRS_TEXT_SIZE_MAX);
 	buf_append_text(&text, "zkfs=1");
@@ -146,6 +161,9 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 			   (int64_t)attrs->mtime.tv_sec, attrs->mtime.tv_nsec, attrs->stamp);
 	if (attrs->has & ATTRS_CTIME)
 		buf_printf(&text, ";ctime=%" PRId64, attrs->ctime_ms);
+	if (narrowing->world_perms)
+		buf_printf(&text, ";private=%d.%d.%08" PRIx32, narrowing->world_perms,
+			   narrowing->has_added, (uint32_t)narrowing->aversion);
 	ASSERT(!text.error);
 	size = text.size;
 	memcpy(ret_text, text.data, size);
@@ -181,6 +199,37 @@ struct bytes attrs_text_of(const struct zk_acls *acls)
 			return user_of(acl.id);
 	}
 	return BYTES_NULL;
+}
+
+bool attrs_read(const struct zk_acls *acls, int32_t aversion, struct attrs *ret_attrs)
+{
+	struct bytes text = attrs_text_of(acls);
+	struct attrs attrs = {0};
+	bool is_valid = bytes_is_null(text) || attrs_parse(text, &attrs);
+
+	if (attrs.narrowing.aversion != aversion)
+		attrs.narrowing = (struct narrowing){0};
+	attrs.is_protected =
+		!(attrs.narrowing.world_perms & ZK_PERM_READ) && !zk_acls_are_public(acls);
+	*ret_attrs = attrs;
+	return is_valid;
+}
+
+size_t attrs_find_narrowing(const struct zk_acls *acls, int32_t aversion)
+{
+	static const char key[] = ";private=";
+	struct bytes text = attrs_text_of(acls);
+	const char *field;
+	struct attrs attrs;
+
+	if (!attrs_read(acls, aversion, &attrs) || !attrs.narrowing.world_perms)
+		return 0;
+	field = memmem(text.data, bytes_size(text), key, strlen(key));
+	text = bytes_of(field + 1,
+			bytes_size(text) - (size_t)(field + 1 - (const char *)text.data));
+	text = take_until(&text, ';');
+	return (size_t)((const char *)text.data - (const char *)acls->encoded.data) +
+	       bytes_size(text) - ATTRS_AVERSION_DIGITS;
 }
 
 struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, struct buf *memory)

@@ -23,6 +23,10 @@
  * the znode that it belongs to. After any client's write the stamp no longer matches, and the
  * znode's own mtime is shown.
  *
+ * A private mode narrows the ACL (fs/core/privacy.h). The field private=WORLD.ADDED.AVERSION says
+ * how to undo that: the permissions that world:anyone had, and whether the first entry was added.
+ * It holds only at that aversion, so an ACL that somebody has set since is never widened.
+ *
  * Pure. Any client may have written the text.
  */
 enum attrs_type { ATTRS_FILE, ATTRS_DIR, ATTRS_LINK };
@@ -35,9 +39,16 @@ enum {
 	ATTRS_MTIME = 16,
 	ATTRS_CTIME = 32,
 	ATTRS_ACCESS = ATTRS_TYPE | ATTRS_MODE | ATTRS_UID | ATTRS_GID,
+	ATTRS_AVERSION_DIGITS = 8, /* hexadecimal */
 	/* The longest text that is written, and the most that its entry adds to a request. */
 	ATTRS_TEXT_SIZE_MAX = 192,
 	ATTRS_ENTRY_SIZE_MAX = ATTRS_TEXT_SIZE_MAX + 24,
+};
+
+struct narrowing {
+	int32_t aversion;
+	uint8_t world_perms; /* 0: the ACL is not narrowed */
+	bool has_added;
 };
 
 struct attrs {
@@ -46,6 +57,10 @@ struct attrs {
 	mode_t mode; /* within 07777 */
 	uid_t uid;
 	gid_t gid;
+	struct narrowing narrowing;
+	/* These two are not stored. */
+	bool is_protected; /* not everybody may read the znode, even without the narrowing */
+	bool is_root;      /* of the mount */
 	struct timespec mtime;
 	uint64_t stamp;  /* with mtime */
 	msec_t ctime_ms; /* of the last change of the attributes */
@@ -55,7 +70,7 @@ struct attrs {
 
 /* False: the text is malformed, or of another version. */
 bool attrs_parse(struct bytes text, struct attrs *ret_attrs);
-/* The result points into ret_text. It is null if no field is set. */
+/* The result points into ret_text. It is null if there is nothing to store. */
 struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SIZE_MAX]);
 
 /* ---- the entry in an ACL ---- */
@@ -63,6 +78,10 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 bool attrs_is_entry(const struct zk_acl *acl);
 /* The text of the first entry, or null. It is complete even if getACL has masked digests. */
 struct bytes attrs_text_of(const struct zk_acls *acls);
+/* All that a znode's ACL tells. A malformed entry counts as none, and the result is false. */
+bool attrs_read(const struct zk_acls *acls, int32_t aversion, struct attrs *ret_attrs);
+/* The offset in acls->encoded of the aversion of a narrowing that holds; else 0. */
+size_t attrs_find_narrowing(const struct zk_acls *acls, int32_t aversion);
 
 /*
  * The permissions of acls, with an entry for text unless that is null. The result points into

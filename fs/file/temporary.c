@@ -1,0 +1,220 @@
+#include "fs/file/temporary.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fs/core/attr_store.h"
+#include "fs/core/inval.h"
+#include "fs/file/due.h"
+#include "fs/file/settle.h"
+#include "src/base/log.h"
+#include "src/base/mem.h"
+
+struct temporary {
+	struct list link; /* in files->temporaries */
+	struct fs *fs;
+	struct node *node; /* held */
+	uv_timer_t timer;
+	bool is_paused;
+	struct attrs storing; /* what is under way */
+	struct join **joins;  /* they wait for that */
+	size_t join_count;
+};
+
+static void store(struct temporary *temporary);
+
+static struct temporary *find(const struct fs *fs, const struct node *node)
+{
+	list_for_each (&fs->files->temporaries, at) {
+		struct temporary *temporary = list_item(at, struct temporary, link);
+
+		if (temporary->node == node)
+			return temporary;
+	}
+	return NULL;
+}
+
+static void close_timer(struct temporary *temporary)
+{
+	list_remove(&temporary->link);
+	free(temporary->joins);
+	uv_close((uv_handle_t *)&temporary->timer, loop_free_data);
+}
+
+static void end(struct temporary *temporary)
+{
+	struct join **joins = temporary->joins;
+
+	temporary->joins = NULL;
+	close_timer(temporary);
+	node_drop(temporary->fs, temporary->node);
+	for (size_t i = 0; i < temporary->join_count; i++)
+		join_done(joins[i], 0);
+	free(joins);
+}
+
+void temporary_free_all(struct fs *fs)
+{
+	list_for_each_safe (&fs->files->temporaries, at)
+		close_timer(list_item(at, struct temporary, link));
+}
+
+/* ---- storing ---- */
+
+/* The caller has its answer, so only the next fsync can report this. */
+static void keep_error(const struct temporary *temporary, int error)
+{
+	struct file *file = file_of(temporary->fs, temporary->node);
+
+	log_warn("file", "%s: its mode, owner or time %s not stored: %s", file->node->path,
+		 error == EIO ? "perhaps was" : "was", strerror(error));
+	file_hold(file);
+	file->error = error;
+	file_drop(file);
+}
+
+static void on_stored(void *data, int error)
+{
+	struct temporary *temporary = data;
+	struct node *node = temporary->node;
+
+	node->due.has &= error ? 0 : attrs_differences(&node->due, &temporary->storing);
+	temporary->storing.has = 0;
+	inval_inode(temporary->fs, node->nodeid);
+	if (error && node->attached && error != ESTALE)
+		keep_error(temporary, error);
+	store(temporary);
+}
+
+/* An mtime belongs to the commit of an earlier write, which then stores all that is due. */
+static bool is_left_to_commit(struct node *node)
+{
+	const struct attrs time = {.has = ATTRS_MTIME, .mtime = node->due.mtime};
+
+	return (node->due.has & ATTRS_MTIME) && due_defer(node, &node->creator.caller, &time);
+}
+
+static void store(struct temporary *temporary)
+{
+	struct node *node = temporary->node;
+
+	if (temporary->storing.has)
+		return;
+	if (!node->due.has || !node->attached || is_left_to_commit(node)) {
+		end(temporary);
+		return;
+	}
+	temporary->storing = node->due;
+	attr_store(temporary->fs, node, &(struct attr_change){.attrs = node->due}, on_stored,
+		   temporary);
+}
+
+/* The rename can't come before the commit has ended. */
+static void on_timer(uv_timer_t *timer)
+{
+	struct temporary *temporary = timer->data;
+	const struct file *file = temporary->node->file;
+
+	if (!temporary->is_paused && !(file && file->committing))
+		store(temporary);
+}
+
+/* ---- waiting ---- */
+
+bool temporary_may_defer(const struct fs *fs, const struct node *node, const struct viewer *caller,
+			 const struct attrs *change)
+{
+	return node->creator.is_mkstemp && node->attached && !fs->closing &&
+	       node_is_created_by(node, caller) && !due_restricts(fs, node, change);
+}
+
+void temporary_defer(struct fs *fs, struct node *node, const struct attrs *change)
+{
+	struct temporary *temporary = find(fs, node);
+
+	due_add(node, change);
+	if (temporary)
+		return;
+	temporary = mem_alloc(sizeof(*temporary));
+	*temporary = (struct temporary){.fs = fs, .node = node};
+	node_hold(node);
+	list_append(&fs->files->temporaries, &temporary->link);
+	/* These fail only without a callback. */
+	(void)uv_timer_init(&fs->loop->uv, &temporary->timer);
+	(void)uv_timer_start(&temporary->timer, on_timer, TEMPORARY_WAIT_MS, TEMPORARY_WAIT_MS);
+	temporary->timer.data = temporary;
+}
+
+void temporary_pause(struct fs *fs, const struct node *node)
+{
+	struct temporary *temporary = find(fs, node);
+
+	if (temporary)
+		temporary->is_paused = true;
+}
+
+void temporary_renamed(struct fs *fs, struct node *node)
+{
+	if (find(fs, node))
+		node->due.has = 0;
+}
+
+void temporary_resume(struct fs *fs, const struct node *node)
+{
+	struct temporary *temporary = find(fs, node);
+
+	if (!temporary)
+		return;
+	temporary->is_paused = false;
+	store(temporary);
+}
+
+static bool is_awaited(const struct temporary *temporary, const struct viewer *caller,
+		       const struct node *node)
+{
+	if (temporary->is_paused && !temporary->storing.has)
+		return false;
+	return !caller || temporary->node == node ||
+	       viewer_is_same_process(&temporary->node->creator.caller, caller);
+}
+
+static bool has_join(const struct temporary *temporary, const struct join *join)
+{
+	return temporary->join_count > 0 && temporary->joins[temporary->join_count - 1] == join;
+}
+
+/* A store can end at once, and its waiters can change the list. So each search begins again. */
+static struct temporary *next_awaited(const struct fs *fs, const struct viewer *caller,
+				      const struct node *node, const struct join *join)
+{
+	list_for_each (&fs->files->temporaries, at) {
+		struct temporary *temporary = list_item(at, struct temporary, link);
+
+		if (!has_join(temporary, join) && is_awaited(temporary, caller, node))
+			return temporary;
+	}
+	return NULL;
+}
+
+void file_before_change(struct fs *fs, const struct viewer *caller, const struct node *node,
+			file_then_fn then, void *data)
+{
+	struct join *join = join_begin(then, data);
+
+	for (struct temporary *temporary; (temporary = next_awaited(fs, caller, node, join));) {
+		temporary->joins = mem_realloc(temporary->joins,
+					       (temporary->join_count + 1) * sizeof(struct join *));
+		temporary->joins[temporary->join_count++] = join;
+		join_wait(join);
+		store(temporary);
+	}
+	join_wait(join);
+	file_after_released(fs, join_done, join);
+	join_end(join);
+}
+
+void file_before_sync(struct fs *fs, file_then_fn then, void *data)
+{
+	file_before_change(fs, NULL, NULL, then, data);
+}
