@@ -91,8 +91,8 @@ test_expect_success MOUNT_PROGRAMS 'the flags and mount options of zkfs' - <<\EO
 EOT
 
 test_expect_success 'zkfs completes the last of several mount options' - <<\EOT
-	test_equal ro,posix "$(offers 'zkfs -o ro,pos')" &&
-	test_equal 5,posix "$(offers 'zkfs -o timeout=5,pos')" &&
+	test_equal ro,public "$(offers 'zkfs -o ro,pub')" &&
+	test_equal 5,public "$(offers 'zkfs -o timeout=5,pub')" &&
 	test_equal 'auto nodes tree' "$(offers 'zkfs -o ro,watch=')" &&
 	test_equal FILES "$(offers 'zkfs -o tls,ca=')" &&
 	test_equal FILES "$(offers 'zkfs -o ro host:2181 ')"

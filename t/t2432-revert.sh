@@ -147,7 +147,7 @@ test_expect_success 'the attributes of a mount come back, also without the admin
 EOT
 
 test_expect_success FUSE 'files that were removed on a mount get their modes, owners and times back' '
-	mount_for_now mnt posix &&
+	mount_for_now mnt &&
 	mkdir -p mnt/etc/dir &&
 	echo text >mnt/etc/dir/file &&
 	ln -s dir/file mnt/etc/link &&

@@ -65,7 +65,7 @@ test_expect_success 'a conflict after a restored version is blamed on the right 
 '
 
 test_expect_success FUSE 'a stored mtime survives, and a replaced type gets no lower version' '
-	mount_zkfs m posix && mkdir m/d && /bin/echo 1 >m/d/f && /bin/echo 2 >m/d/f &&
+	mount_zkfs m && mkdir m/d && /bin/echo 1 >m/d/f && /bin/echo 2 >m/d/f &&
 	touch -d @1000 m/d/f && ln -s f m/d/link && moment=$(now) &&
 	rm m/d/f m/d/link && touch m/d/link && lines "set /d/link a" "set /d/link b" | cli &&
 	version=$(zk stat /d/link version) &&

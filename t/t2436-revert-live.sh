@@ -156,7 +156,7 @@ reaches_mount () {
 }
 
 test_expect_success FUSE 'a mount hears of restored modes, also of one that was not stored' '
-	mount_zkfs mnt posix &&
+	mount_zkfs mnt &&
 	mkdir mnt/etc && echo secret >mnt/etc/key && chmod 600 mnt/etc/key &&
 	cli create /etc/plain x && sync mnt/etc && moment=$(now) &&
 	stat -c %a mnt/etc/key mnt/etc/plain >expected &&

@@ -31,7 +31,7 @@ test_expect_success 'erase -n writes nothing, and still needs the super user' '
 '
 
 test_expect_success 'the temporary files of sed -i are erased, also under a former directory name' '
-	mount_zkfs a posix &&
+	mount_zkfs a &&
 	mkdir a/new && echo none >a/new/config && echo sibling >a/new/kept &&
 	sed -i s/none/SECRET1/ a/new/config &&
 	sed -i s/^/x/ a/new/config &&

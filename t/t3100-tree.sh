@@ -219,16 +219,12 @@ test_expect_success 'what ZooKeeper has no place for answers as the manual says'
 	open("other", "w").close()
 	file = os.open("kept", os.O_RDWR)
 	before = os.stat("kept")
-	AT_FDCWD, RENAME_EXCHANGE, FALLOC_FL_KEEP_SIZE = -100, 2, 1
+	AT_FDCWD, RENAME_WHITEOUT, FALLOC_FL_KEEP_SIZE = -100, 4, 1
 	for expected, function, *args in (
 	    (errno.EPERM, os.link, "kept", "new"),
-	    (errno.EPERM, os.symlink, "kept", "new"),
 	    (errno.EPERM, os.mkfifo, "new"),
 	    (errno.EPERM, os.mknod, "new", stat.S_IFCHR, os.makedev(1, 3)),
 	    (errno.EPERM, socket.socket(socket.AF_UNIX).bind, "new"),
-	    (0, os.chmod, "kept", 0o600),
-	    (0, os.chown, "kept", 1, 1),
-	    (0, os.utime, "kept", (1, 1)),
 	    (errno.EOPNOTSUPP, os.setxattr, "kept", "user.other", b""),
 	    (errno.EOPNOTSUPP, os.setxattr, "kept", "system.posix_acl_access", b"\2\0\0\0"),
 	    (errno.ENODEV, mmap.mmap, file, 1),
@@ -237,7 +233,7 @@ test_expect_success 'what ZooKeeper has no place for answers as the manual says'
 	    (errno.EOPNOTSUPP, call, libc.fallocate, file, FALLOC_FL_KEEP_SIZE,
 	     ctypes.c_long(0), ctypes.c_long(1)),
 	    (errno.EINVAL, call, libc.renameat2, AT_FDCWD, b"kept", AT_FDCWD, b"other",
-	     RENAME_EXCHANGE),
+	     RENAME_WHITEOUT),
 	    (errno.EFBIG, os.pwrite, file, b"x", 1 << 20),
 	    (errno.EFBIG, os.truncate, "kept", 1 << 20),
 	):

@@ -283,16 +283,4 @@ test_expect_success 'its descriptor has the attributes of the file in the sequen
 	EOF
 EOT
 
-test_expect_success 'RENAME_EXCHANGE: EINVAL' - <<\EOT
-	echo 1 >m1/x &&
-	echo 2 >m1/y &&
-	"$PYTHON" - m1/x m1/y <<-\EOF &&
-	import ctypes, errno, os, sys
-	libc = ctypes.CDLL(None, use_errno=True)
-	result = libc.renameat2(-100, os.fsencode(sys.argv[1]), -100, os.fsencode(sys.argv[2]), 2)
-	assert result == -1 and ctypes.get_errno() == errno.EINVAL, (result, ctypes.get_errno())
-	EOF
-	test_equal 1 "$(cat m1/x)"
-EOT
-
 test_done

@@ -47,7 +47,7 @@ vi () {
 # The last points check that all in /go is removed, and that all in /stay remains.
 test_expect_success 'a server without a history, and a mount' - <<\EOT
 	start_server server $KEEPING history.retain=0 &&
-	mount_zkfs m posix,link=copy &&
+	mount_zkfs m link=copy &&
 	mkdir m/go m/stay m/dirs
 EOT
 
@@ -109,7 +109,7 @@ test_expect_success 'a value that was prepared in an ephemeral lasts in an exist
 EOT
 
 test_expect_success 'with the option ephemeral, a link to a file with a TTL has that TTL' - <<\EOT
-	mount_for_now brief posix,link=copy,ephemeral &&
+	mount_for_now brief link=copy,ephemeral &&
 	echo old >brief/.ttl=600/j && ln brief/j brief/k && test_equal 0 "$(zk stat /k ephemeralOwner)"
 EOT
 

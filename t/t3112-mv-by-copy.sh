@@ -22,7 +22,7 @@ is_refused () {
 
 test_expect_success 'a tree of 3,000 znodes, in which files have come and gone' - <<\EOT
 	echo digest:owner:word >login && chmod 600 login &&
-	start_server server $KEEPING && mount_zkfs m "posix,authfile=$PWD/login" &&
+	start_server server $KEEPING && mount_zkfs m "authfile=$PWD/login" &&
 	zk run <<-\EOF &&
 	paths = ["/tree", "/tree/z", "/tree/z/z", "/tree/z/z/z", "/tree/z/z/gone"]
 	paths += [f"/tree/{i}" for i in range(300)]
@@ -37,7 +37,7 @@ EOT
 
 test_expect_success 'a file that few may read stops it, and the log names that file' - <<\EOT
 	echo secret >$deep/key && set_acl auth::cdrwa $deep/key &&
-	mount_for_now cold "posix,authfile=$PWD/login" &&
+	mount_for_now cold "authfile=$PWD/login" &&
 	test_fails_with 'Permission denied' rename cold/tree cold/moved &&
 	is_refused 'Permission denied' && test_grep 'copy of /tree/z/z/z/key would' m.log
 EOT
@@ -64,7 +64,7 @@ test_expect_success 'a TTL, a container and an ephemeral stop it' - <<\EOT
 EOT
 
 test_expect_success 'with the option ephemeral, only the ephemerals of other sessions do' - <<\EOT
-	mount_for_now brief posix,ephemeral &&
+	mount_for_now brief ephemeral &&
 	echo x >brief/tree/own && is_left_to_copy brief/tree brief/moved && rm brief/tree/own &&
 	echo x >$deep/.ephemeral/e && sync brief &&
 	test_fails_with 'not permitted' rename brief/tree brief/moved && rm $deep/e

@@ -8,7 +8,7 @@ test_with_recent_apache
 # keeps_all_on NAME: another client's TTL znode and queue are renamed through that server.
 keeps_all_on () {
 	server_addr=127.0.0.1:$(cat "$1/port") &&
-	mount_for_now "on-$1" posix &&
+	mount_for_now "on-$1" &&
 	zk run "/$1" <<-\EOF &&
 	zk.create(args[0])
 	create_ttl(args[0] + "/timed", 600000)

@@ -53,7 +53,7 @@ test_expect_success 'a server' '
 	start_server && zk create /d && zk create /d/other
 '
 
-for options in rw posix ephemeral,watch=nodes
+for options in rw ephemeral,watch=nodes
 do
 	test_expect_success "$options: no open with O_CREAT fails with ENOENT" - <<\EOT
 	mount_for_now m $options &&
@@ -63,17 +63,14 @@ do
 EOT
 done
 
-for options in rw posix
-do
-	test_expect_success "$options: nor does one of three processes that open the same name" - <<\EOT
-	mount_for_now m $options &&
+test_expect_success 'nor does one of three processes that open the same name' - <<\EOT
+	mount_for_now m &&
 	(export OPENERS=3 && race m f 'WRONLY|CREAT|TRUNC' 'RDWR|CREAT') >errors &&
 	test_equal "" "$(cat errors)"
 EOT
-done
 
 test_expect_success 'nor does one of .data' '
-	mount_zkfs m posix &&
+	mount_zkfs m &&
 	race m .data "WRONLY|CREAT|TRUNC" "RDWR|CREAT" >errors &&
 	test_equal "" "$(cat errors)"
 '

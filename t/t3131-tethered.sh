@@ -9,11 +9,11 @@ tied=.ephemeral/.ttl=0
 test_expect_success 'three mounts of one server' '
 	start_server server maxSessionTimeout=60000 && start_proxy proxy &&
 	mount_zkfs m timeout=30 "$(cat proxy/addr)" &&
-	mount_zkfs posix posix,allow_other &&
+	mount_zkfs direct allow_other &&
 	mount_zkfs nodes watch=nodes
 '
 
-for m in m posix nodes
+for m in m nodes
 do
 	test_expect_success "$m: fsync creates it with its value, and close deletes it alone" - <<\EOT
 	mkdir $m/$m && zk run $m <<-\EOF
@@ -79,14 +79,14 @@ EOT
 done
 
 test_expect_success ROOT 'an ordinary user needs only the write permission of the directory' '
-	mkdir -m 1777 posix/public &&
+	mkdir -m 1777 direct/public &&
 	(
-		cd posix &&
+		cd direct &&
 		set -- setpriv --reuid 1234 --regid 1234 --clear-groups sh -c &&
 		"$@" "exec 8>public/$tied/a && echo value >&8 && test -O public/a" &&
-		! "$@" "exec 8>posix/$tied/a"
+		! "$@" "exec 8>direct/$tied/a"
 	) &&
-	wait_for 10 "! test -e posix/public/a"
+	wait_for 10 "! test -e direct/public/a"
 '
 
 test_expect_success 'a file that was renamed goes under its new name' '
@@ -139,11 +139,11 @@ test_expect_success LONG 'a descriptor of an expired session leaves the successo
 '
 
 test_expect_success 'what has no descriptor is refused, and .ttl=0 exists nowhere else' '
-	echo value >posix/file &&
-	test_fails_with "not permitted" mkdir posix/$tied/a &&
-	test_fails_with "not permitted" ln -s file posix/$tied/a &&
-	test_fails_with "not permitted" mv posix/file posix/$tied/a &&
-	test_fails_with "not permitted" "$PYTHON" -c "import os; os.mknod(\"posix/$tied/a\")" &&
+	echo value >direct/file &&
+	test_fails_with "not permitted" mkdir direct/$tied/a &&
+	test_fails_with "not permitted" ln -s file direct/$tied/a &&
+	test_fails_with "not permitted" mv direct/file direct/$tied/a &&
+	test_fails_with "not permitted" "$PYTHON" -c "import os; os.mknod(\"direct/$tied/a\")" &&
 	test_fails_with "Invalid argument" mkdir m/.ttl=0 &&
 	for name in .ttl=0 .sequential/$tied $tied/.sequential $tied/.ttl=0 .ephemeral/.ttl=1
 	do

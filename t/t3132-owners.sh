@@ -28,7 +28,7 @@ test_expect_success 'two mounts of the leader of two servers' '
 	start_member "$TEST_SERVER" 1 2 &&
 	server_port=$(cat "$(leader)/port") && server_addr=127.0.0.1:$server_port &&
 	start_proxy proxy &&
-	mount_zkfs a timeout=60,posix,allow_other "$(cat proxy/addr)" &&
+	mount_zkfs a timeout=60,allow_other "$(cat proxy/addr)" &&
 	mount_zkfs b timeout=60,watch=nodes
 '
 

@@ -211,13 +211,9 @@ test_expect_success 'each entry of .zkfs is what its listing says, and can be re
 	            file.read(4096)
 	    print(stat.filemode(status.st_mode)[0] + entry.name)
 	EOF
-	mount_zkfs walked posix &&
-	python3 walk.py walked/.zkfs >with-posix &&
+	python3 walk.py m1/.zkfs >actual &&
 	printf '%s\n' dat -events llocal -locks -members dsince -status >expected &&
-	test_cmp expected with-posix &&
-	python3 walk.py m1/.zkfs >plain &&
-	grep -vx llocal expected | test_cmp - plain &&
-	test_fails_with 'No such file' stat m1/.zkfs/local
+	test_cmp expected actual
 EOT
 
 test_expect_success '.zkfs is hidden, and cannot be changed' - <<\EOT
@@ -276,7 +272,7 @@ traced () {
 }
 
 test_expect_success 'debug traces requests with path, result and time, and no value or credential' - <<\EOT
-	mount_zkfs t debug,posix,auth=digest:me:SECRET && test_when_finished 'umount_zkfs t' &&
+	mount_zkfs t debug,auth=digest:me:SECRET && test_when_finished 'umount_zkfs t' &&
 	mkdir t/traced && echo SECRET >t/traced/f && cat t/traced/f t/.zkfs/status &&
 	ln -s SECRET t/traced/link && readlink t/traced/link &&
 	mv t/traced/f t/moved && ! ln t/moved t/hard && ! rmdir t/traced &&

@@ -190,7 +190,7 @@ test_expect_success 'backup: the restore puts back all but ephemerals' - <<\EOT
 EOT
 
 test_expect_success 'backup: sticky directories and persistent sticky files are saved' - <<\EOT
-	mount_for_now modes posix && mount=modes && program a save.sh &&
+	mount_for_now modes && mount=modes && program a save.sh &&
 	mkdir -m 1777 modes/spool && echo job >modes/spool/job && chmod +t modes/spool/job &&
 	echo me >modes/spool/.ephemeral/worker &&
 	sh a/save.sh &&
@@ -230,7 +230,7 @@ precedes () {
 test_expect_success 'backup: modes and links return, and each mode before its secret' - <<\EOT
 	free_port && mkdir order &&
 	launch order env PYTHONPATH="$srcdir/t/lib" "$PYTHON" order.py "$ret_port" "$server_port" &&
-	mount_for_now modes posix "127.0.0.1:$ret_port" && mount=modes &&
+	mount_for_now modes rw "127.0.0.1:$ret_port" && mount=modes &&
 	program a save.sh && program a load.sh && etc=modes/etc &&
 	mkdir -p $etc/private "$etc/$(printf 'a\\b [*] \360\237\224\221')" && ln -s private $etc/link &&
 	echo SECRET | tee $etc/key $etc/private/db && chmod 600 $etc/key && chmod 700 $etc/private &&
@@ -245,7 +245,7 @@ test_expect_success 'backup: modes and links return, and each mode before its se
 EOT
 
 test_expect_success ROOT,NOBODY 'backup: read-only directories are restored without privilege' - <<\EOT
-	mkdir m1/home && mount_for_now home posix,allow_other "$server_addr/home" && mount=home &&
+	mkdir m1/home && mount_for_now home allow_other "$server_addr/home" && mount=home &&
 	program a save.sh && program a load.sh && mkdir -p home/ro/sub && echo x >home/ro/sub/f &&
 	chmod -R a-w home/ro && chown -R 65534:65534 home && sh a/save.sh && rm -r home/ro &&
 	chown 65534 zk.tgz && as_nobody sh a/load.sh &&

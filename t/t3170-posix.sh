@@ -1,13 +1,13 @@
 #!/bin/sh
-test_description='with posix, modes, owners and times are stored, enforced, and the same on every mount'
+test_description='modes, owners and times are stored, enforced, and the same on every mount'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO,XATTR
 
-test_expect_success 'two mounts with posix, and one without' - <<\EOT
-	start_both auth=digest:owner:word &&
-	mount_zkfs plain
+test_expect_success 'two mounts, and two with a login' - <<\EOT
+	start_both &&
+	mount_zkfs c auth=digest:owner:word && mount_zkfs d auth=digest:owner:word
 EOT
 
 test_expect_success 'a new file or directory has its maker and umask from its first transaction' - <<\EOT
@@ -35,8 +35,8 @@ test_expect_success 'a setgid directory passes its group on' - <<\EOT
 EOT
 
 test_expect_success 'chmod and chown reach the other mounts, and change no data, children or mtime' - <<\EOT
-	echo secret >a/key && sync b plain &&
-	other cat b/key plain/key &&
+	echo secret >a/key && sync b &&
+	other cat b/key &&
 	before=$(stat -c %y b/key) &&
 	chmod 640 a/key && chown 77:88 a/key &&
 	both_show "640 77 88 $before" '%a %u %g %y' key &&
@@ -47,7 +47,7 @@ test_expect_success 'chmod and chown reach the other mounts, and change no data,
 EOT
 
 test_expect_success 'so does a chmod of an ephemeral, of the root, and with watch=nodes' - <<\EOT
-	mount_for_now nodes posix,watch=nodes &&
+	mount_for_now nodes watch=nodes &&
 	echo 1 >a/.ephemeral/member && echo 1 >a/watched &&
 	sync b nodes && stat b/member nodes/watched &&
 	chmod 600 a/member a/watched && chmod 751 a &&
@@ -95,7 +95,7 @@ EOT
 
 test_expect_success 'the stored time of a directory holds until a name comes or goes' - <<\EOT
 	mkdir a/dir && echo 1 >a/dir/f &&
-	touch -d @1000 a/dir && chmod 700 a/dir && echo 2 >a/dir/f &&
+	chmod 750 a/dir && touch -d @1000 a/dir && chmod 700 a/dir && echo 2 >a/dir/f &&
 	both_show 1000 %Y dir &&
 	: >a/dir/g && rm a/dir/g && sync b &&
 	test "$(stat -c %Y b/dir)" -gt 1000
@@ -149,7 +149,7 @@ test_expect_success 'fchmod does not break a compare-and-set' - <<\EOT
 EOT
 
 test_expect_success 'mv keeps the attributes of a file and of a whole tree' - <<\EOT
-	make_sample a/tree && echo new >a/tree/etc/undated &&
+	make_sample a/tree && (umask 027 && echo new >a/tree/etc/undated) &&
 	describe a/tree >expected &&
 	mv a/tree a/moved && sync b &&
 	describe b/moved >actual &&
@@ -160,15 +160,15 @@ test_expect_success 'mv keeps the attributes of a file and of a whole tree' - <<
 EOT
 
 test_expect_success 'mv over a file with the same mode and owner keeps the znode, and the time' - <<\EOT
-	echo old >a/target && czxid=$(zk_field czxid a/target) &&
-	echo new >a/source && before=$(stat -c %y a/source) &&
+	echo old >a/target && chmod 755 a/target && czxid=$(zk_field czxid a/target) &&
+	echo new >a/source && chmod 755 a/source && before=$(stat -c %y a/source) &&
 	mv a/source a/target &&
 	both_show "$before" %y target &&
 	test_equal "$czxid new" "$(zk_field czxid b/target) $(cat b/target)"
 EOT
 
 test_expect_success 'with other attributes it creates the target again, with its ACL, in one transaction' - <<\EOT
-	setfattr -n user.zk.acl -v auth::cdrwa a/target && acl=$(zk_field acl a/target) &&
+	setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa a/target && acl=$(zk_field acl a/target) &&
 	echo newer >a/source && chmod 600 a/source && touch -d @7 a/source &&
 	mv a/source a/target &&
 	both_show '600 7' '%a %Y' target &&
@@ -192,8 +192,8 @@ test_expect_success 'the time that a mv stores does not undo a later chmod' - <<
 	launch delay "$PYTHON" "$srcdir/t/lib/trips.py" $ret_port $server_port delay 20 &&
 	test_when_finished 'stop_server delay KILL' &&
 	wait_for 10 'test -p delay/answers' &&
-	mount_for_now slow posix,noinotify 127.0.0.1:$ret_port &&
-	echo old >slow/overtaken && echo new >slow/overtaking &&
+	mount_for_now slow noinotify 127.0.0.1:$ret_port &&
+	echo old >slow/overtaken && echo new >slow/overtaking && touch -d @1 slow/overtaking &&
 	zk run <<-\EOF &&
 	import subprocess, threading
 	from kazoo.security import ACL, Id, OPEN_ACL_UNSAFE
@@ -228,25 +228,25 @@ EOT
 
 test_expect_success 'user.zk.acl neither shows nor removes the attributes' - <<\EOT
 	test_equal world:anyone:cdrwa "$(zk_field acl a/to)" &&
-	setfattr -n user.zk.acl -v world:anyone:rwa plain/to && sync a &&
+	setfattr -n user.zk.acl -v world:anyone:rwa b/to && sync a &&
 	both_show 600 %a to
 EOT
 
 test_expect_success 'a new file inherits the ACL of its directory, unless acl= is given' - <<\EOT
-	mount_for_now given posix,auth=digest:owner:word,acl=world:anyone:cdrwa &&
-	mkdir a/safe && setfattr -n user.zk.acl -v auth::cdrwa a/safe &&
-	mkdir a/safe/sub && echo secret >a/safe/sub/f && sed -i.bak s/s/S/ a/safe/sub/f &&
-	test_equal "$(zk_field acl a/safe)" "$(zk_field acl a/safe/sub/f)" &&
+	mount_for_now given auth=digest:owner:word,acl=world:anyone:cdrwa &&
+	mkdir c/safe && setfattr -n user.zk.acl -v auth::cdrwa c/safe &&
+	mkdir c/safe/sub && echo secret >c/safe/sub/f && sed -i.bak s/s/S/ c/safe/sub/f &&
+	test_equal "$(zk_field acl c/safe)" "$(zk_field acl c/safe/sub/f)" &&
 	! zk get /safe/sub/f && ! zk get /safe/sub/f.bak &&
 	sync given && echo public >given/safe/open &&
 	zk get /safe/open
 EOT
 
 test_expect_success 'a new file inherits an ACL that another mount has just set' - <<\EOT
-	mkdir a/tightened && sync b && ls -la b/tightened &&
-	setfattr -n user.zk.acl -v auth::cdrwa a/tightened &&
-	echo secret >b/tightened/f &&
-	test_equal "$(zk_field acl a/tightened)" "$(zk_field acl b/tightened/f)"
+	mkdir c/tightened && sync d && ls -la d/tightened &&
+	setfattr -n user.zk.acl -v auth::cdrwa c/tightened &&
+	echo secret >d/tightened/f &&
+	test_equal "$(zk_field acl c/tightened)" "$(zk_field acl d/tightened/f)"
 EOT
 
 test_expect_success 'only the owner and root set an ACL' - <<\EOT
@@ -257,13 +257,12 @@ test_expect_success 'only the owner and root set an ACL' - <<\EOT
 EOT
 
 test_expect_success 'without the admin permission, only the own digest can be inherited' - <<\EOT
-	mkdir a/own a/foreign &&
-	setfattr -n user.zk.acl -v auth::cdrw a/own &&
-	setfattr -n user.zk.acl -v auth::cdrw,digest:admin:hash:cdrwa a/foreign &&
-	echo secret >a/own/f && ! zk get /own/f &&
-	test_fails_with 'Permission denied' chmod 600 a/own/f &&
-	test_fails_with 'Permission denied' touch a/foreign/f &&
-	test_grep "/foreign: new files can't inherit" a.log
+	mkdir c/own c/foreign &&
+	setfattr -n user.zk.acl -v auth::cdrw c/own &&
+	setfattr -n user.zk.acl -v auth::cdrw,digest:admin:hash:cdrwa c/foreign &&
+	echo secret >c/own/f && ! zk get /own/f &&
+	echo secret >c/foreign/f && zk_field acl c/foreign/f | grep -x 'digest:owner:[^:]*:cdrwa' &&
+	test_grep '/foreign: new files lack the entries of other users' c.log
 EOT
 
 test_expect_success 'a mode directory and .data obey the mode of their directory' - <<\EOT
@@ -333,7 +332,7 @@ EOT
 
 test_expect_success '.zkfs/events names nothing in a directory that its reader may not list' - <<\EOT
 	mkdir -p a/hidden/sub a/open && chmod 700 a/hidden &&
-	mount_for_now fresh posix &&
+	mount_for_now fresh &&
 	{ other sh -c 'exec 3<fresh/.zkfs/events && echo ready && timeout 60 sed /last/q <&3' >lines & } &&
 	wait_for 10 'grep ready lines' &&
 	echo 1 >a/hidden/sub/name && echo 1 >a/open/first &&
@@ -344,16 +343,8 @@ test_expect_success '.zkfs/events names nothing in a directory that its reader m
 	! grep -e name -e rlock lines
 EOT
 
-test_expect_success 'a mount without posix stores nothing, and stored modes only remove permissions' - <<\EOT
-	echo 1 >a/wide && chown 5:6 a/wide && chmod 4777 a/wide && touch -d @3 a/wide && sync plain &&
-	test_equal '644 0 0' "$(stat -c '%a %u %g' plain/wide)" &&
-	test "$(stat -c %Y plain/wide)" != 3 &&
-	test_equal 600 "$(stat -c %a plain/to)" &&
-	echo 1 >plain/unstored && chmod 600 plain/unstored && chmod 400 plain/unstored &&
-	test_equal "644 0" "$(stat -c %a plain/unstored) $(zk stat /unstored aversion)" &&
-	test_equal 1 "$(grep -c 'no effect without the mount option posix' plain.log)" &&
-	mv plain/wide plain/wider && sync a &&
-	both_show '4777 5' '%a %u' wider
+test_expect_success 'the options posix and default_permissions are accepted' - <<\EOT
+	mount_for_now older posix,default_permissions && test_equal 600 "$(stat -c %a older/to)"
 EOT
 
 test_expect_success 'the mount warns once of a private file that is open to world' - <<\EOT

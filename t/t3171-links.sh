@@ -1,13 +1,12 @@
 #!/bin/sh
-test_description='with posix: symbolic links, atomic switches, RENAME_EXCHANGE and .zkfs/local'
+test_description='symbolic links, atomic switches, RENAME_EXCHANGE and .zkfs/local'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/posix.sh"
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO,XATTR
 
-test_expect_success 'two mounts with posix, and one without' - <<\EOT
-	start_both &&
-	mount_zkfs plain
+test_expect_success 'two mounts' - <<\EOT
+	start_both
 EOT
 
 test_expect_success 'a link is a znode whose value is the literal target' - <<\EOT
@@ -21,14 +20,6 @@ test_expect_success 'a link is a znode whose value is the literal target' - <<\E
 	chown -h 5:6 a/link && touch -h -d @4 a/link &&
 	both_show '5 6 4' '%u %g %Y' link &&
 	both_show 0 %u f
-EOT
-
-test_expect_success 'a mount without posix shows it as a file, and makes none' - <<\EOT
-	sync plain &&
-	test_equal '-rw-r--r-- f' "$(stat -c %A plain/link) $(cat plain/link)" &&
-	test_fails_with 'not permitted' ln -s f plain/new &&
-	test_fails_with Invalid exchange plain/f plain/link &&
-	! test -L plain/.zkfs/local
 EOT
 
 test_expect_success 'a link and a file can replace each other' - <<\EOT
@@ -92,6 +83,7 @@ EOT
 
 test_expect_success 'RENAME_EXCHANGE swaps files, links and trees in one transaction' - <<\EOT
 	mkdir a/x && make_sample a/x/one && mkdir -p a/x/two/etc && echo two >a/x/two/etc/readonly &&
+	chown -R 5 a/x/two &&
 	describe a/x/one >one && describe a/x/two >two && sync b && describe b/x &&
 	exec 3<a/x/two/etc/readonly 4>>a/x/one/etc/readonly &&
 	exchange a/x/one a/x/two &&
@@ -118,7 +110,7 @@ test_expect_success '.zkfs/local leads to the directory of this host' - <<\EOT
 EOT
 
 test_expect_success 'with nosymfollow a link can be read, but not followed' - <<\EOT
-	mount_for_now strict posix,nosymfollow &&
+	mount_for_now strict nosymfollow &&
 	test_equal f "$(readlink strict/link)" &&
 	test_fails_with 'Too many levels' cat strict/link
 EOT
@@ -132,7 +124,7 @@ test_expect_success 'zkcli setAcl -R protects a tree, and keeps its links, modes
 	make_sample a/protected && describe a/protected >expected &&
 	as_admin 'setAcl -R /protected auth::cdrwa' &&
 	test_fails_with NoAuthError zk set /protected/dangling elsewhere &&
-	mount_for_now admin posix,auth=digest:admin:word &&
+	mount_for_now admin auth=digest:admin:word &&
 	describe admin/protected >actual && test_cmp expected actual
 EOT
 
@@ -167,7 +159,7 @@ test_expect_success 'setAcl undoes no concurrent chmod, and notices a znode that
 	assert race("/raced", "chmod 600 a/raced") == 0
 	acl = zk.get_acls("/raced")[0]
 	assert acl[0].id.scheme == "ip" and "mode=0600" in acl[1].id.id, acl
-	assert race("/recreated", "rm a/recreated && mkdir a/recreated") == (args[2] == "apache")
+	assert race("/recreated", "rm a/recreated && mkdir -m 700 a/recreated") == (args[2] == "apache")
 	assert args[2] == "apache" or "type=d" in zk.get_acls("/recreated")[0][1].id.id
 	EOF
 EOT

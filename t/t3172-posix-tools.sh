@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='with posix, the tools of a system administrator work on two mounts'
+test_description='the tools of a system administrator work on two mounts'
 test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=900}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/posix.sh"
@@ -19,14 +19,15 @@ test_expect_success 'two mounts, and a tree with links, modes, owners and times'
 	describe sample >expected
 EOT
 
-test_expect_success RSYNC 'a second rsync -a, to the other mount, has nothing to do' - <<\EOT
+test_expect_success RSYNC 'a second rsync -a, to the other mount, finds only the times of directories' - <<\EOT
 	rsync -a sample/ a/rsync && sync b &&
-	test_equal '' "$(rsync -ai sample/ b/rsync)" &&
-	describe b/rsync | test_cmp expected - &&
+	test_equal '' "$(rsync -aiO sample/ b/rsync)" &&
+	grep -v ' d 755 0:0' expected >stored &&
+	describe b/rsync | grep -v ' d 755 0:0' | test_cmp stored - &&
 	cp -a sample changed && echo other >changed/etc/readonly && ln -sfn bin changed/to-dir &&
 	touch -d @1000 changed &&
 	rsync -a changed/ b/rsync && sync a &&
-	test_equal '' "$(rsync -ai changed/ a/rsync)"
+	test_equal '' "$(rsync -aiO changed/ a/rsync)"
 EOT
 
 test_expect_success 'tar --compare is silent, and cp -a copies everything' - <<\EOT

@@ -32,32 +32,33 @@ test_expect_success RELEASED "the mount of $release reads it, and renames in one
 	test_equal etc "$(readlink b/moved-$release/to-dir)"
 EOT
 
-test_expect_success 'ls -l and cat take no more round trips than without posix, tar x two more a file' - <<\EOT
+test_expect_success 'stored attributes add no round trip to ls -l, cat and tar x' - <<\EOT
 	mkdir -p flat/sub && for i in $(seq 18); do echo $i >flat/$i; done && : >flat/empty &&
-	chown -R 1234:4000 flat && chmod 640 flat/1* && tar -cf flat.tar flat &&
-	mkdir a/cold a/plain a/posix && tar -C a/cold -xf flat.tar && cp -a a/cold a/unread &&
+	mkdir a/bare a/marked && cp -r flat a/bare/cold && cp -r flat a/bare/unread &&
+	chown -R 1234:4000 flat && chmod 640 flat/1* && cp -a flat a/marked/cold &&
+	cp -a flat a/marked/unread && tar -cf flat.tar flat &&
 	start_counter counted &&
-	for kind in plain posix
+	for kind in bare marked
 	do
-		case $kind in
-		plain) mount_zkfs counted noinotify $counter_addr ;;
-		posix) mount_zkfs counted posix,noinotify $counter_addr ;;
-		esac &&
+		mount_zkfs counted noinotify $counter_addr &&
 		cat counted/.zkfs/status && stat counted/$kind &&
-		round_trips ls -l counted/cold/flat >ls-$kind &&
-		round_trips cat counted/unread/flat/1 >cat-$kind &&
-		round_trips tar -C counted/$kind -xf flat.tar >tar-$kind &&
+		round_trips ls -l counted/$kind/cold >ls-$kind &&
+		round_trips cat counted/$kind/unread/1 >cat-$kind &&
+		case $kind in
+		bare) round_trips cp -r flat counted/$kind ;;
+		marked) round_trips tar -C counted/$kind -xf flat.tar ;;
+		esac >copy-$kind &&
 		umount_zkfs counted || return 1
 	done &&
-	grep . ls-* cat-* tar-* &&
-	test "$(cat ls-posix)" -le "$(cat ls-plain)" &&
-	test "$(cat cat-posix)" -le "$(cat cat-plain)" &&
-	test "$(cat tar-posix)" -le "$(($(cat tar-plain) + 2 * $(tar -tf flat.tar | wc -l)))"
+	grep . ls-* cat-* copy-* &&
+	test "$(cat ls-marked)" -le "$(cat ls-bare)" &&
+	test "$(cat cat-marked)" -le "$(cat cat-bare)" &&
+	test "$(cat copy-marked)" -le "$(($(cat copy-bare) + 12))" # for the two directories
 EOT
 
 # serves_the_tree: the server that was started last has it, with all attributes.
 serves_the_tree () {
-	mount_zkfs again posix &&
+	mount_zkfs again &&
 	describe again/tree >actual &&
 	umount_zkfs again &&
 	test_cmp expected actual

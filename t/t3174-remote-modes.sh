@@ -47,9 +47,9 @@ has_events () {
 
 test_expect_success 'a server and its mounts' - <<\EOT
 	chmod a+x . && start_server server maxSessionTimeout=120000 && start_proxy way &&
-	mount_zkfs a posix,timeout=120 &&
-	mount_zkfs b posix,timeout=120 "$(cat way/addr)" &&
-	mount_zkfs nodes posix,timeout=120,watch=nodes "$(cat way/addr)"
+	mount_zkfs a timeout=120 &&
+	mount_zkfs b timeout=120 "$(cat way/addr)" &&
+	mount_zkfs nodes timeout=120,watch=nodes "$(cat way/addr)"
 EOT
 
 for mount in b nodes
@@ -90,11 +90,11 @@ test_expect_success 'a mount keeps a file private whose mode a setACL has remove
 	set_attributes /stripped && sync b &&
 	test_fails_with 'Permission denied' other cat b/stripped &&
 	test_grep 'WARN.*/stripped: a setACL has removed its mode 0600' b.log &&
-	chmod 600 b/stripped && mount_for_now fresh posix &&
+	chmod 600 b/stripped && mount_for_now fresh &&
 	test_equal '600 7' "$(stat -c '%a %u' fresh/stripped)"
 EOT
 
-test_expect_success 'mv on a mount without posix does not reveal a private value' - <<\EOT
+test_expect_success 'mv does not reveal a private value' - <<\EOT
 	(umask 077 && echo secret >a/private) && echo text >a/public && mkdir a/open &&
 	mount_for_now plain &&
 	test_fails_with 'Permission denied' mv plain/private plain/open/.data &&

@@ -14,7 +14,7 @@ prereq_DPKG () { needs_program dpkg-deb; }
 test_expect_success 'without the option, link fails, and the first refusal names the option' '
 	chmod a+x . && start_server server enforceQuota=true extendedTypesEnabled=true \
 		znode.container.checkIntervalMs=100 &&
-	mount_zkfs a posix,link=copy && mount_zkfs b posix,link=copy &&
+	mount_zkfs a link=copy && mount_zkfs b link=copy &&
 	mount_zkfs plain link=copy && mount_zkfs off &&
 	echo value >off/f &&
 	test_fails_with "not permitted" ln off/f off/g &&
@@ -138,7 +138,7 @@ test_expect_success 'users whom a directory above the source keeps out cannot re
 	ln -s target a/private/link && test_fails_with denied ln -P a/private/link a/refused
 '
 
-for options in rw posix,noinotify
+for options in rw noinotify
 do
 	test_expect_success "$options: so does a directory that another mount has just closed or opened" - <<\EOT
 	mount_for_now late link=copy,$options && test_when_finished 'rm -r a/closing a/opening' &&
@@ -224,7 +224,7 @@ test_expect_success 'a copy counts towards a quota' '
 '
 
 test_expect_success 'a link costs three round trips' '
-	mount_counted counted link=copy,posix && ls -l counted/a &&
+	mount_counted counted link=copy && ls -l counted/a &&
 	at_most_trips 3 counted link counted/a/g counted/a/counted
 '
 

@@ -44,47 +44,42 @@ test_expect_success 'a server with a deep tree, a wide directory and large value
 	tar -cf sample.tar sample
 EOT
 
-for options in timeout=60 timeout=60,posix
-do
-	# With posix, a create first reads the ACL that it inherits.
-	case $options in *posix) create=2 ;; *) create=1 ;; esac
+# Apache's server can't check the inherited ACL with a create, so the mount reads that first.
+case $TEST_SERVER in apache) create=2 ;; *) create=1 ;; esac
 
-	test_expect_success "$options: a cold cat takes one, and one for each directory above" - <<-\EOT
-		remount $options && stat far &&
-		at_most_trips 3 far cat far/tree/d0/f0 &&
-		at_most_trips 1 far cat far/tree/d0/f1
-	EOT
+test_expect_success 'a cold cat takes one, and one for each directory above' - <<\EOT
+	remount timeout=60 && stat far &&
+	at_most_trips 3 far cat far/tree/d0/f0 &&
+	at_most_trips 1 far cat far/tree/d0/f1
+EOT
 
-	test_expect_success "$options: a missing name in a directory just listed takes none" - <<-\EOT
-		takes 0 'touch a b && rm a && ls' 'test ! -e a && test -e b && test ! -e c && ls'
-	EOT
+test_expect_success 'a missing name in a directory just listed takes none' - <<\EOT
+	takes 0 'touch a b && rm a && ls' 'test ! -e a && test -e b && test ! -e c && ls'
+EOT
 
-	test_expect_success "$options: a redirection, mkdir and an enqueue take $create, and rm one" - <<-\EOT
-		takes $((3 * create)) : 'echo 1 >a && echo 2 >b && echo 3 >c' &&
-		takes $((3 * create)) : 'mkdir a b a/c' &&
-		takes $((2 * create)) 'echo 1 >job' 'cp job .sequential/job- && cp job .sequential/job-' &&
-		takes 2 'touch a b' 'rm a b'
-	EOT
+test_expect_success "a redirection, mkdir and an enqueue take $create, and rm one" - <<\EOT
+	takes $((3 * create)) : 'echo 1 >a && echo 2 >b && echo 3 >c' &&
+	takes $((3 * create)) : 'mkdir a b a/c' &&
+	takes $((2 * create)) 'echo 1 >job' 'cp job .sequential/job- && cp job .sequential/job-' &&
+	takes 2 'touch a b' 'rm a b'
+EOT
 
-	test_expect_success "$options: mv takes two, also for a new file" - <<-\EOT
-		takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l && stat ..' 'mv a c && mv b d' &&
-		takes $((create + 2)) : 'echo 1 >f.tmp && mv f.tmp f' &&
-		# With posix, a setACL keeps the mtime where the target stays. No multi can hold that.
-		case $options in *posix) replacing=10 ;; *) replacing=6 ;; esac &&
-		takes $replacing 'echo 1 >f' 'echo 2 >f.tmp && mv f.tmp f && echo 3 >f.tmp && mv f.tmp f'
-	EOT
+test_expect_success 'mv takes two, also for a new file' - <<\EOT
+	takes 4 'echo 1 >a && echo 2 >b && sync . && ls -l && stat ..' 'mv a c && mv b d' &&
+	takes $((create + 2)) : 'echo 1 >f.tmp && mv f.tmp f' &&
+	takes $((2 * create + 4)) 'echo 1 >f' 'echo 2 >f.tmp && mv f.tmp f && echo 3 >f.tmp && mv f.tmp f'
+EOT
 
-	test_expect_success "$options: cp -r and tar x take a create and a write for each file" - <<-\EOT
-		takes $((12 * create + 10)) : 'cp -r "$TEST_WORK/sample" .' &&
-		takes $((12 * create + 14)) : 'tar -xf "$TEST_WORK/sample.tar"'
-	EOT
+test_expect_success 'cp -r and tar x take a create and a write for each file' - <<\EOT
+	takes $((12 * create + 10)) : 'cp -r "$TEST_WORK/sample" .' &&
+	takes $((12 * create + 14)) : 'tar -xf "$TEST_WORK/sample.tar"'
+EOT
 
-	test_expect_success "$options: grep -r of a cold tree takes one for 20 files" - <<-\EOT
-		remount $options &&
-		at_most_trips 21 far eval 'grep -r value far/tree >found' &&
-		test_equal 425 "$(wc -l <found)"
-	EOT
-done
+test_expect_success 'grep -r of a cold tree takes one for 20 files' - <<\EOT
+	remount timeout=60 &&
+	at_most_trips 21 far eval 'grep -r value far/tree >found' &&
+	test_equal 425 "$(wc -l <found)"
+EOT
 
 test_expect_success 'ls of a long queue asks for no entry, and ls -l for many at a time' - <<\EOT
 	remount timeout=60 &&
@@ -122,10 +117,15 @@ test_expect_success 'an expired tree is renewed in batches, and by one question 
 	{ test $TEST_SERVER != zkfsd || test $requests -le 5; }
 EOT
 
+test_expect_success 'with a login, private files take as few' - <<\EOT
+	remount timeout=60,auth=digest:owner:word &&
+	takes $((3 * create)) : '(umask 077 && echo 1 >a && echo 2 >b && mkdir c)'
+EOT
+
 test_expect_success 'watch=nodes: missing names, creates and grep -r take as few' - <<\EOT
 	remount timeout=60,watch=nodes &&
 	takes 0 'touch a && ls' 'test ! -e b' &&
-	takes 2 'ls' 'echo 1 >a && mkdir b' &&
+	takes $((2 * create)) 'ls' 'echo 1 >a && mkdir b' &&
 	at_most_trips 42 far eval 'grep -r value far/tree >found' &&
 	test_equal 425 "$(wc -l <found)"
 EOT

@@ -42,12 +42,11 @@ test_expect_success 'a server and its mounts' - <<\EOT
 	mount_zkfs near auth=digest:owner:word &&
 	mount_zkfs private auth=digest:owner:word,acl=auth::cdrwa &&
 	mount_counted plain &&
-	mount_counted posix posix &&
 	mount_counted nodes watch=nodes &&
-	mount_counted trusted posix,auth=digest:owner:word
+	mount_counted trusted auth=digest:owner:word
 EOT
 
-for mount in plain posix nodes
+for mount in plain nodes
 do
 	test_expect_success "$mount: a redirection replaces or extends a file just created" - <<-\EOT
 		begin && race 'echo theirs >$near/f' '/bin/echo mine >$far/f' &&
@@ -123,10 +122,10 @@ do
 	EOT
 done
 
-mount=posix
+mount=plain
 
 test_expect_success 'a mode that was just set survives the mv of a new file' - <<\EOT
-	mount_for_now modes posix &&
+	mount_for_now modes &&
 	for target in absent there
 	do
 		begin && echo old >$far/there && echo new >$far/a && sync modes &&
@@ -140,8 +139,10 @@ test_expect_success 'whatever is created inherits an ACL that was just set' - <<
 		'echo x | tee $far/.sequential/f'
 	do
 		begin && race 'setfattr -n user.zk.acl -v ip:127.0.0.1:cdrwa $near' "$create" &&
-		test_equal ip:127.0.0.1:cdrwa "$(zk_field acl $near/f*)" &&
-		test_equal 0 "$(zk_field aversion $near/f*)" || return 1
+		zk run "/$dir_count/$(ls $near)" <<-\EOF || return 1
+		acls, stat = zk.get_acls(args[0])
+		assert (acls[0].id.id, stat.aversion) == ("127.0.0.1", 0), (acls, stat)
+		EOF
 	done
 EOT
 
@@ -154,7 +155,7 @@ EOT
 
 test_expect_success 'nothing stays in a directory whose new ACL cannot be inherited' - <<\EOT
 	begin && race 'setfattr -n user.zk.acl -v world:anyone:cd,auth::cdrwa $near' '! mkdir $far/d' &&
-	sync posix && sync near && test_equal '' "$(ls $near)"
+	sync plain && sync near && test_equal '' "$(ls $near)"
 EOT
 
 mount=trusted

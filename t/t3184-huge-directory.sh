@@ -72,9 +72,9 @@ requests_received () {
 }
 
 test_expect_success 'a file with too many children is not read again and again' '
-	mount_zkfs maker posix && mkdir maker/d && touch maker/d/f && chmod 755 maker/d/f &&
+	mount_zkfs maker && mkdir maker/d && touch maker/d/f && chmod 755 maker/d/f &&
 	umount_zkfs maker && fill /d/f 420 10000 &&
-	mount_zkfs quiet posix,watch=nodes && stat quiet/d && before=$(requests_received) &&
+	mount_zkfs quiet watch=nodes && stat quiet/d && before=$(requests_received) &&
 	for round in 1 2 3 4 5
 	do
 		zk create /d/f/$round && zk set /d/f $round || return 1

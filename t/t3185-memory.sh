@@ -90,7 +90,7 @@ test_expect_success OWN_MEMORY 'the default is a quarter of a memory limit' - <<
 EOT
 
 test_expect_success PRUNE,OWN_MEMORY 'a walk stays within the bound' - <<\EOT
-	fresh_mount posix,cache=4m &&
+	fresh_mount cache=4m &&
 	before=$(heap_kib) &&
 	test_equal 20000 "$(find m/large -size 50c | wc -l)" &&
 	test_equal on "$(status_of m pruning)" &&
@@ -114,7 +114,7 @@ test_expect_success PRUNE 'so does a walk through the past' - <<\EOT
 EOT
 
 test_expect_success OWN_MEMORY 'an older kernel keeps the inodes, which are small, and the status says so' - <<\EOT
-	fresh_mount posix,cache=1m on_old_kernel &&
+	fresh_mount cache=1m on_old_kernel &&
 	before=$(heap_kib) &&
 	test_equal 20000 "$(find m/large -size 50c | wc -l)" &&
 	test_equal 'off: it needs Linux 6.18' "$(status_of m pruning)" &&
@@ -126,7 +126,7 @@ test_expect_success OWN_MEMORY 'an older kernel keeps the inodes, which are smal
 EOT
 
 test_expect_success 'a small inode keeps its number and its mode, and shows changes at once' - <<\EOT
-	fresh_mount posix,cache=64k,timeout=60 on_old_kernel &&
+	fresh_mount cache=64k,timeout=60 on_old_kernel &&
 	echo old >m/kept && chmod 640 m/kept && mkdir m/emptied && zk create /emptied/f '' &&
 	before=$(stat -c '%i %a %F' m/kept m/emptied) &&
 	ls -lR m/crowd >/dev/null &&
@@ -136,7 +136,7 @@ test_expect_success 'a small inode keeps its number and its mode, and shows chan
 EOT
 
 test_expect_success 'a private file stays private after a setACL, although its entry was evicted' - <<\EOT
-	fresh_mount posix,cache=64k on_old_kernel &&
+	fresh_mount cache=64k on_old_kernel &&
 	echo secret >m/private && chmod 600 m/private &&
 	(umask 077 && echo secret >m/born-private) &&
 	ls -lR m/crowd >/dev/null &&
@@ -145,7 +145,7 @@ test_expect_success 'a private file stays private after a setACL, although its e
 EOT
 
 test_expect_success 'so does one in a renamed directory' - <<\EOT
-	fresh_mount posix &&
+	fresh_mount rw &&
 	mkdir -m 700 m/closed && (umask 077 && echo secret >m/closed/f) &&
 	mv m/closed m/renamed &&
 	remove_attributes /renamed /renamed/f &&
@@ -153,7 +153,7 @@ test_expect_success 'so does one in a renamed directory' - <<\EOT
 EOT
 
 test_expect_success 'so does an empty one of emptydir, after an exchange' - <<\EOT
-	fresh_mount posix,emptydir &&
+	fresh_mount emptydir &&
 	(umask 077 && mkdir m/left m/right && : >m/left/f && echo secret >m/right/f) &&
 	ls -lR m/left m/right &&
 	"$PYTHON" -c 'import ctypes; assert not ctypes.CDLL(None).renameat2(-100, b"m/left", -100, b"m/right", 2)' &&
@@ -163,7 +163,7 @@ EOT
 
 test "$TEST_SERVER" = apache ||
 test_expect_success 'but a revert removes the mode' - <<\EOT
-	fresh_mount posix,cache=64k on_old_kernel &&
+	fresh_mount cache=64k on_old_kernel &&
 	zk create /reverted value && sync m && zxid=$(status_of m zxid) &&
 	chmod 600 m/reverted &&
 	ls -lR m/crowd >/dev/null &&
@@ -348,7 +348,7 @@ watches_survive () {
 for options in watch=tree watch=nodes
 do
 	test_expect_success PRUNE "$options: inotify watches survive pruning" - <<-\EOT
-		fresh_mount "posix,cache=64k,$options" &&
+		fresh_mount "cache=64k,$options" &&
 		watches_survive crowd_out
 	EOT
 
@@ -368,8 +368,8 @@ test_expect_success 'so do those in a renamed tree' - <<\EOT
 EOT
 
 test_expect_success 'a watched ephemeral gets the event of a chmod, although it is old' - <<\EOT
-	fresh_mount posix,cache=64k &&
-	mount_for_now other posix &&
+	fresh_mount cache=64k &&
+	mount_for_now other &&
 	echo 1 >other/.ephemeral/member && sync m &&
 	watch events -e attrib m/member &&
 	ls -lR m/crowd >/dev/null &&

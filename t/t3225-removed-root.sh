@@ -21,10 +21,10 @@ is_back () {
 
 test_expect_success 'a server, and a mount of the whole tree' - <<\EOT
 	start_server server maxSessionTimeout=120000 && start_proxy way &&
-	mount_zkfs all posix,timeout=120 && mkdir all/app
+	mount_zkfs all timeout=120 && mkdir all/app
 EOT
 
-for options in posix watch=nodes
+for options in watch=tree watch=nodes
 do
 	test_expect_success "$options: the root is removed and created again" - <<-\EOT
 		echo 1 >all/app/config && echo data >all/app/.data &&

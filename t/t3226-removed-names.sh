@@ -38,9 +38,9 @@ EOF
 
 test_expect_success 'a server and its mounts' - <<\EOT
 	start_server server maxSessionTimeout=120000 && start_proxy way &&
-	mount_zkfs a posix,timeout=120 &&
-	mount_zkfs b posix,timeout=120 "$(cat way/addr)" &&
-	mount_zkfs nodes posix,timeout=120,watch=nodes "$(cat way/addr)"
+	mount_zkfs a timeout=120 &&
+	mount_zkfs b timeout=120 "$(cat way/addr)" &&
+	mount_zkfs nodes timeout=120,watch=nodes "$(cat way/addr)"
 EOT
 
 for mount in b nodes
@@ -93,7 +93,7 @@ do
 		mkdir -p a/$mount/dir/below && echo value >a/$mount/file && sync $mount &&
 		umount_zkfs $mount &&
 		case $mount in b) by=tree ;; *) by=nodes ;; esac &&
-		mount_zkfs $mount posix,timeout=120,watch=$by "$(cat way/addr)" &&
+		mount_zkfs $mount timeout=120,watch=$by "$(cat way/addr)" &&
 		stat $mount/$mount/dir $mount/$mount/file && hold_notifier $mount &&
 		stop_proxy way && exchange a/$mount/dir a/$mount/file && start_proxy way &&
 		sync $mount/$mount && test -d $mount/$mount/file/below && unlink $mount/$mount/dir

@@ -35,47 +35,46 @@ is_missing () {
 
 test_expect_success 'a server, and a link to a directory' - <<\EOT
 	start_server server maxSessionTimeout=120000 && start_proxy way &&
-	mount_zkfs all posix,timeout=120 && mkdir -p m all/app/v1 &&
+	mount_zkfs all timeout=120 && mkdir -p m all/app/v1 &&
 	echo 1 >all/app/v1/conf && ln -s v1 all/app/current
 EOT
 
 test_expect_success 'the refusal names the link, its target and what to mount' - <<\EOT
-	is_refused posix /app/current '/app/current is a symbolic link to v1,.* mount /app/v1 instead' &&
-	ln -s ../app/v1/ all/app/up && is_refused posix /app/up 'mount /app/v1 instead' &&
+	is_refused rw /app/current '/app/current is a symbolic link to v1,.* mount /app/v1 instead' &&
+	ln -s ../app/v1/ all/app/up && is_refused rw /app/up 'mount /app/v1 instead' &&
 	for target in /etc / ../../out "$(printf 'two\nlines')"
 	do
 		ln -sfn "$target" all/app/odd &&
-		is_refused posix /app/odd 'mount its directory /app instead' || return 1
+		is_refused rw /app/odd 'mount its directory /app instead' || return 1
 	done
 EOT
 
 test_expect_success 'nobody is advised to create a path below a link' - <<\EOT
-	is_refused posix /app/current/a/b '/app/current is a symbolic link.* mount /app/v1/a/b instead' &&
+	is_refused rw /app/current/a/b '/app/current is a symbolic link.* mount /app/v1/a/b instead' &&
 	is_refused rw /app/current/a '/app/current is a symbolic link' &&
-	is_refused posix /app/v1/a/b 'no znode /app/v1/a/b; create it first'
+	is_refused rw /app/v1/a/b 'no znode /app/v1/a/b; create it first'
 EOT
 
-test_expect_success 'a link is mounted without posix, or once it has become a directory' - <<\EOT
-	mount_for_now plain rw "$server_addr/app/up" 2>err && test_grep 'is a symbolic link' err &&
-	echo 1 >plain/child &&
-	mount_for_now m posix "$server_addr/app/up" && rm m/child && echo 2 >m/child
+test_expect_success 'a link is mounted once it has become a directory' - <<\EOT
+	zk create /app/up/child 1 &&
+	mount_for_now m rw "$server_addr/app/up" && rm m/child && echo 2 >m/child
 EOT
 
 test_expect_success 'a lock on a link does not make it a directory' - <<\EOT
-	ln -s v1 all/app/locked && mount_for_now plain &&
-	{ flock 9 && is_refused posix /app/locked 'is a symbolic link'; } 9<plain/app/locked
+	ln -s v1 all/app/locked && zk create /app/locked/0__lock__0000000000 &&
+	is_refused rw /app/locked 'is a symbolic link'
 EOT
 
 test_expect_success 'an ACL that hides the attributes does not stop a mount' - <<\EOT
 	mkdir -p all/hidden/open && setfattr -n user.zk.acl -v world:anyone:c all/hidden &&
-	is_refused posix /hidden/none 'create it first' &&
-	mount_for_now below posix "$server_addr/hidden/open" && echo 1 >below/file &&
-	mount_for_now m posix "$server_addr/hidden"
+	is_refused rw /hidden/none 'create it first' &&
+	mount_for_now below rw "$server_addr/hidden/open" && echo 1 >below/file &&
+	mount_for_now m rw "$server_addr/hidden"
 EOT
 
 test_expect_success 'bg unmounts when it finds the link, and a write that waited fails' - <<\EOT
 	test_when_finished '! is_mounted late || umount_zkfs late' &&
-	stop_proxy way && mount_zkfs late posix,bg,hard "$(cat way/addr)/app/current" &&
+	stop_proxy way && mount_zkfs late bg,hard "$(cat way/addr)/app/current" &&
 	daemon=$! && { setfattr -x user.zk.data late & } && writer=$! &&
 	wait_for 30 'test "$(status_of late pending)" -gt 0' &&
 	start_proxy way && ! wait $writer &&
@@ -83,7 +82,7 @@ test_expect_success 'bg unmounts when it finds the link, and a write that waited
 	test_grep 'is a symbolic link to v1' late.log && is_untouched all/app/current
 EOT
 
-for options in posix posix,watch=nodes posix,stale,acl=world:anyone:cdrwa
+for options in watch=tree watch=nodes stale,acl=world:anyone:cdrwa
 do
 	test_expect_success "$options: a root that is replaced by a link is missing" - <<-\EOT
 		rm -rf all/app/root m.log && mkdir all/app/root &&
@@ -127,9 +126,9 @@ test_expect_success 'stale refuses the link at a start without a quorum' - <<\EO
 	umount_zkfs all &&
 	write_ensemble one two -- readonlymode.enabled=true localSessionsEnabled=true &&
 	launch_zkfsd one two && wait_for_modes one two && server_addr=127.0.0.1:$(cat one/port) &&
-	mount_zkfs all posix && ln -s v1 all/current && umount_zkfs all &&
+	mount_zkfs all && ln -s v1 all/current && umount_zkfs all &&
 	stop_server two && wait_for 30 'answers one isro ro' &&
-	test_fails_with 'mount /v1 instead' mount_for_now m posix,stale "$server_addr/current"
+	test_fails_with 'mount /v1 instead' mount_for_now m stale "$server_addr/current"
 EOT
 
 test_done

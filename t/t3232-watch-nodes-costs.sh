@@ -6,7 +6,7 @@ test_on_both_servers
 test_skip_file_without FUSE,KAZOO,INOTIFYWAIT
 
 # The long timeout keeps pings out of the counts.
-options=posix,watch=nodes,timeout=120
+options=watch=nodes,timeout=120
 
 requests () {
 	four_letter "$server_port" srvr | sed -n 's/^Received: //p'
@@ -17,7 +17,7 @@ contenders_are () {
 }
 
 test_expect_success 'a grant costs under 10 requests with 20 waiters on 20 mounts' - <<\EOT
-	start_server server maxSessionTimeout=120000 && mount_zkfs other posix,timeout=120 &&
+	start_server server maxSessionTimeout=120000 && mount_zkfs other timeout=120 &&
 	echo x >other/lock && exec 8<other/lock && flock 8 && waiters= &&
 	for i in $(seq 20)
 	do

@@ -68,7 +68,7 @@ test_expect_success 'a server behind a proxy' '
 	start_server server minSessionTimeout=2000 maxSessionTimeout=120000 && start_proxy way
 '
 
-for options in watch=tree watch=nodes posix,watch=nodes
+for options in watch=tree watch=nodes
 do
 	test_expect_success "$options: while the mount is connected" '
 		begin "$options,timeout=120" && change && raised_all
@@ -119,7 +119,7 @@ do
 done
 
 test_expect_success 'a link that loses its target becomes a file' - <<\EOT
-	begin posix,timeout=120 && ln -s same m/w/link && unwatch &&
+	begin timeout=120 && ln -s same m/w/link && unwatch &&
 	watch events -e create,delete m/w &&
 	drop_unused_inodes m && wait_for 10 'test "$(status_of m inodes)" -lt 5' &&
 	zk set /w/link '' && raised link && test -f m/w/link && ! test -h m/w/link

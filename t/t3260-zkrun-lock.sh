@@ -10,7 +10,7 @@ holders () {
 }
 
 test_expect_success 'the command has the input, the output and the exit status' - <<\EOT
-	start_server && mount_zkfs m1 posix && mount_zkfs m2 posix,stale,watch=nodes &&
+	start_server && mount_zkfs m1 && mount_zkfs m2 stale,watch=nodes &&
 	test_equal text "$(echo text | zkrun lock m1/f cat)" &&
 	test_status 7 zkrun lock m1/f -- sh -c 'exit 7' &&
 	test_status 137 zkrun lock m1/f sh -c 'kill -9 $$' &&

@@ -7,7 +7,7 @@ test_skip_file_without FUSE,ROOT
 
 # lead: "a" holds the lock through m1 and a proxy. "b" waits, and succeeds if "a" has left no process.
 lead () {
-	{ test -e m1/.zkfs/status || mount_zkfs m1 posix,timeout=4 "$(cat proxy/addr)"; } &&
+	{ test -e m1/.zkfs/status || mount_zkfs m1 timeout=4 "$(cat proxy/addr)"; } &&
 	spawn a lock m1/f family && runs a &&
 	spawn b lock m2/f flock -n alive true && contenders 2 /f
 }
@@ -22,7 +22,7 @@ freeze () {
 }
 
 test_expect_success 'the command exits' - <<\EOT
-	start_server && start_proxy proxy && mount_zkfs m2 posix &&
+	start_server && start_proxy proxy && mount_zkfs m2 &&
 	lead && kill -s USR1 "$(cat a/command)" && hands_over && ends a 138
 EOT
 
@@ -64,7 +64,7 @@ test_expect_success 'the mount is stopped: it closes its session, and a waiter u
 	lead && spawn c lock m1/f true && contenders 3 /f && touch m1/.ephemeral/e &&
 	stop_mount m1 && sync m2 && ! test -e m2/e && hands_over && ends a 75 &&
 	test_grep 'the mount is stopping' a/log && wait_for 10 'grep waiting c/log' &&
-	mount_zkfs m1 posix,timeout=4 "$(cat proxy/addr)" && ends c 0
+	mount_zkfs m1 timeout=4 "$(cat proxy/addr)" && ends c 0
 EOT
 
 test_expect_success 'the mount is detached: neither a holder nor a waiter keeps it alive' - <<\EOT
@@ -92,7 +92,7 @@ test_expect_success 'a stopping mount leaves a lease to expire after the grace, 
 EOT
 
 test_expect_success 'a stopping mount does not wait for a plain lock' - <<\EOT
-	rm m1.log && mount_zkfs m1 posix && plain_lock && stop_mount m1 &&
+	rm m1.log && mount_zkfs m1 && plain_lock && stop_mount m1 &&
 	flock -n m2/plain true && ! grep 'waits for the holder' m1.log
 EOT
 
@@ -121,7 +121,7 @@ END
 interrupt () {
 	rm m1.log && mkdir "$1" && touch "m2/$1" && free_port &&
 	launch "$1" env PYTHONPATH="$srcdir/t/lib" "$PYTHON" delay.py "$ret_port" "$server_port" "$2" "$1" &&
-	mount_zkfs m1 posix "127.0.0.1:$ret_port" && spawn a lock "m1/$1.leased" idle && runs a &&
+	mount_zkfs m1 rw "127.0.0.1:$ret_port" && spawn a lock "m1/$1.leased" idle && runs a &&
 	{ sh -c "exec 9$3m1/$1 && echo new >m2/$1 && sync m1 && ! flock 9" & } &&
 	wait_for 10 "grep delaying $1/log" &&
 	umount -fl m1 && wait_for 20 'test -z "$(mount_pids m1)"' &&

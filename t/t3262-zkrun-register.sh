@@ -15,7 +15,7 @@ is_unlisted () {
 
 test_expect_success 'the file is created with its value, and ends with the command' - <<\EOT
 	start_server && start_proxy proxy && mount_zkfs m2 &&
-	mount_zkfs m1 posix,timeout=2 "$(cat proxy/addr)" && mkdir m1/web &&
+	mount_zkfs m1 timeout=2 "$(cat proxy/addr)" && mkdir m1/web &&
 	spawn a register m1/web/a a:80 idle && runs a &&
 	test_equal 'a:80 0' "$(zk get /web/a) $(zk stat /web/a version)" &&
 	tell a TERM && ends a 143 && is_unlisted &&
@@ -66,7 +66,7 @@ test_expect_success ROOT 'the file returns after a removal, an expiry and each k
 	stop_proxy proxy && is_unlisted && start_proxy proxy && lists a:80 &&
 	for stop in stop_mount 'umount -l' kill_mount
 	do
-		$stop m1 && is_unlisted && mount_zkfs m1 posix,timeout=2 && lists a:80 || return 1
+		$stop m1 && is_unlisted && mount_zkfs m1 timeout=2 && lists a:80 || return 1
 	done &&
 	alive "$(cat a/command)"
 EOT

@@ -24,8 +24,8 @@ is_watching () {
 }
 
 test_expect_success 'a path is watched before it exists, and through replacement and removal' - <<\EOT
-	start_server && start_proxy proxy && mount_zkfs m2 posix &&
-	mount_zkfs m1 posix,timeout=2 "$(cat proxy/addr)" &&
+	start_server && start_proxy proxy && mount_zkfs m2 &&
+	mount_zkfs m1 timeout=2 "$(cat proxy/addr)" &&
 	spawn a watch m1/d/f record m1/d/f && sees nothing &&
 	mkdir m2/d && echo 1 >m2/d/f && sees 1 &&
 	echo 2 >m2/new && mv m2/new m2/d/f && sees 2 &&
@@ -69,7 +69,7 @@ test_expect_success 'a run that has missed the mount is repeated' - <<\EOT
 	echo 1 >m1/f && flock 7 && flock 8 &&
 	spawn a watch m1/f record m1/f && wait_for 10 'test -d a/running' &&
 	umount_zkfs m1 && flock -u 7 && sees nothing &&
-	mount_zkfs m1 posix,timeout=2 "$(cat proxy/addr)" && flock -u 8 && sees 1
+	mount_zkfs m1 timeout=2 "$(cat proxy/addr)" && flock -u 8 && sees 1
 EOT
 
 # outage NUMBER BEGIN END: both "a" and "b" wait through it, and "a" then sees NUMBER.
@@ -109,7 +109,7 @@ test_expect_success 'wait ends when the path exists, by its timeout, or by a sig
 EOT
 
 test_expect_success 'wait does not believe the cache of a mount that is cut off' - <<\EOT
-	mount_zkfs m3 posix,stale "$(cat proxy/addr)" && zkrun wait m3/x/y &&
+	mount_zkfs m3 stale "$(cat proxy/addr)" && zkrun wait m3/x/y &&
 	test_when_finished "kill -s CONT $(cat proxy/pid)" && silence "$(cat proxy/pid)" &&
 	rm m2/x/y && test -e m3/x/y && test_status 1 zkrun wait -w 0.5 m3/x/y
 EOT

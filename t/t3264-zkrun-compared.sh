@@ -17,7 +17,7 @@ test_expect_success 'the table and the manual name the same differences' '
 '
 
 test_expect_success 'jobs, daemons and start scripts end as the table says' '
-	start_server && mount_zkfs m1 posix && compared commands
+	start_server && mount_zkfs m1 && compared commands
 '
 
 test_expect_success 'each signal arrives once, whether it is sent to the process or to its group' '

@@ -41,7 +41,7 @@ successor () {
 }
 
 test_expect_success 'a remaining process finishes under the lock, without a signal or a message' - <<\EOT
-	start_server && start_proxy proxy && mount_zkfs m1 posix && mount_zkfs m2 posix &&
+	start_server && start_proxy proxy && mount_zkfs m1 && mount_zkfs m2 &&
 	spawn a lock --grace 60 m1/f leave 3 && runs a && successor &&
 	: >a/done && ends a 3 && ends b 0 && ! test -e a/terms && test_cmp /dev/null a/log
 EOT

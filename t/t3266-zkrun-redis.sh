@@ -48,7 +48,7 @@ for_each_case () {
 # lead TIMEOUT [OPTION...]: redis runs with a value that is not saved yet, and the successor waits.
 lead () {
 	rm -rf "$name.data" && mkdir "$name.data" &&
-	mount_for_now "$name.mount" "posix,timeout=$1" && shift &&
+	mount_for_now "$name.mount" "timeout=$1" && shift &&
 	spawn "$name" lock "$@" "$name.mount/$name" "${name#*-}" "$name.data" "$save_ms" &&
 	wait_for 20 "ask $name set key $name | grep -x OK" && ! test -e "$name.data/dump.rdb" &&
 	spawn "$name.next" lock "other/$name" successor "$name.data" && contenders 2 "/$name"
@@ -76,7 +76,7 @@ has_handed_over () {
 }
 
 test_expect_success 'by default, a save may take longer than the 1.5 seconds of an emergency' '
-	start_server && mount_zkfs other posix && save_ms=2200 &&
+	start_server && mount_zkfs other && save_ms=2200 &&
 	for_each_case lead 10 && for_each_case terminate && for_each_case has_handed_over
 '
 

@@ -18,7 +18,7 @@ ran () {
 }
 
 test_expect_success '--once runs the command for each new key, on any mount' - <<\EOT
-	start_server && start_proxy proxy && mount_zkfs m1 posix && mount_zkfs m2 &&
+	start_server && start_proxy proxy && mount_zkfs m1 && mount_zkfs m2 &&
 	test_equal ran "$(zkrun lock --once 'a long key' m1/f echo ran)" &&
 	zkrun lock --once 'a long key' m2/f false &&
 	test_status 7 zkrun lock --once a m2/f sh -c 'exit 7' &&

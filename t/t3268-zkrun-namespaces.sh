@@ -37,14 +37,14 @@ prereq_HIDEPID () {
 }
 
 test_expect_success 'two mounts' - <<\EOT
-	start_zkfsd && mount_zkfs m2 posix,allow_other && touch m2/f alive &&
+	start_zkfsd && mount_zkfs m2 allow_other && touch m2/f alive &&
 	cp "$builddir/zkrun" bin/zkrun-copy && install -m 711 /bin/sh bin/secret-sh
 EOT
 
 test_expect_success HIDEPID 'hidden processes have ended before the next holder starts' - <<\EOT
 	for options in hidepid=invisible,subset=pid hidepid=noaccess
 	do
-		mount_zkfs m1 posix,allow_other,timeout=4 &&
+		mount_zkfs m1 allow_other,timeout=4 &&
 		start a hiding $options lock m1/f bin/secret-sh secret.sh 2 && runs a &&
 		spawn b lock m2/f flock -n alive true && contenders 2 /f &&
 		kill_mount m1 && ends b 0 && ends a 75 &&

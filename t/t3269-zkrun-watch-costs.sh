@@ -58,7 +58,7 @@ set_acl () {
 all=31 no_read=30
 
 test_expect_success 'a tree of 1,000 files' - <<\EOT
-	start_server && start_proxy proxy && mount_zkfs other posix && echo x >other/unrelated &&
+	start_server && start_proxy proxy && mount_zkfs other && echo x >other/unrelated &&
 	zk run <<-\EOF
 	zk.create("/t", None)
 	zk.create("/t/poke", b"x")
@@ -71,7 +71,7 @@ test_expect_success 'a tree of 1,000 files' - <<\EOT
 	EOF
 EOT
 
-for options in posix posix,watch=nodes posix,noinotify
+for options in watch=tree watch=nodes noinotify
 do
 	test_expect_success "$options: neither a chmod elsewhere nor a change causes a walk" - <<-\EOT
 		watch_tree $options && look && chmod 600 other/unrelated &&
@@ -117,7 +117,7 @@ walk () {
 	wait_for 30 "test \$(calls) -gt $((calls + 1000))" && look
 }
 
-for options in posix watch=nodes
+for options in watch=tree watch=nodes
 do
 	test_expect_success "$options: each kind of change is found, and a walk finds no more" - <<-\EOT
 		mkdir -p other/t/new/deep && echo 1 >other/t/new/deep/f && watch_tree $options &&
@@ -137,14 +137,14 @@ do
 done
 
 test_expect_success 'a new file of this mount counts from its commit' - <<\EOT
-	watch_tree posix && exec 7>m/t/1/unborn && test_when_finished 'exec 7>&-' &&
+	watch_tree rw && exec 7>m/t/1/unborn && test_when_finished 'exec 7>&-' &&
 	runs_after zk set /t/1/2 new && runs_after sync m/t/1/unborn &&
 	runs_after zk set /t/1/unborn new
 EOT
 
 # Only servers that check no ACL for exists, such as 3.8.0, let the mount show such a file.
 test_expect_success 'an unreadable file is polled, without the rest of the tree' - <<\EOT
-	set_acl /t/4/4 $no_read && watch_tree posix && look && calls=$(calls) &&
+	set_acl /t/4/4 $no_read && watch_tree rw && look && calls=$(calls) &&
 	if zk exists /t/4/4
 	then
 		runs_after zk set /t/4/4 secret && runs_after zk set /t/4/4 'another secret'
@@ -162,7 +162,7 @@ create_unreadable () {
 }
 
 test_expect_success 'what the mount learns without an event is found without a walk' - <<\EOT
-	chmod 755 other/t/6/6 && watch_tree posix &&
+	chmod 755 other/t/6/6 && watch_tree rw &&
 	runs_after eval "set_acl /t/6/6 $all && sync m && stat m/t/6/6" &&
 	runs_after eval 'create_unreadable /t/6/secret && sync m && stat m/t/6'
 EOT
@@ -170,25 +170,25 @@ EOT
 if test "$TEST_SERVER" = zkfsd
 then
 	test_expect_success 'zkfsd is asked about what no event reports' - <<-\EOT
-		chmod 755 other/t/6/7 && watch_tree posix,timeout=2 &&
+		chmod 755 other/t/6/7 && watch_tree timeout=2 &&
 		runs_after set_acl /t/6/7 $all && runs_after create_unreadable /t/7/secret
 	EOT
 fi
 
 test_expect_success 'a directory that this mount makes unreadable loses its entries' - <<\EOT
-	watch_tree posix && test_when_finished "set_acl /t/5 $all" &&
+	watch_tree rw && test_when_finished "set_acl /t/5 $all" &&
 	runs_after setfattr -n user.zk.acl -v world:anyone:cdwa m/t/5
 EOT
 
 test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	mkdir -p other/small/d && echo 1 | tee other/small/poke other/small/d/f &&
 	chmod 755 other/small/d/f &&
-	watch_tree posix,timeout=2,watch=nodes small &&
+	watch_tree timeout=2,watch=nodes small &&
 	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
 EOT
 
 test_expect_success 'a change is found below a bind mount of another directory' - <<\EOT
-	mkdir -p other/shared other/t/3/bound && echo 1 >other/shared/f && watch_tree posix &&
+	mkdir -p other/shared other/t/3/bound && echo 1 >other/shared/f && watch_tree rw &&
 	runs_after eval 'mount --bind m/shared m/t/3/bound && chmod 700 other/t/3' &&
 	test_when_finished 'umount -l m/t/3/bound' && runs_after zk set /shared/f 2
 EOT
@@ -205,12 +205,12 @@ journal_loses_a_change () {
 }
 
 test_expect_success 'a change is found after the journal has dropped it' - <<\EOT
-	watch_tree posix && runs_after paused journal_loses_a_change
+	watch_tree rw && runs_after paused journal_loses_a_change
 EOT
 
 # The kernel checks the caller against the mode that the directory has now.
 test_expect_success 'the journal reveals no names from a time when the directory was private' - <<\EOT
-	mount_for_now m posix && mkdir m/public && early=$(journal m/public) &&
+	mount_for_now m && mkdir m/public && early=$(journal m/public) &&
 	mkdir -m 700 m/public/moved m/public/opened &&
 	echo x | tee m/public/moved/secret m/public/opened/secret &&
 	mv m/public/moved m/private && mkdir m/public/moved &&
@@ -231,7 +231,7 @@ cut_off () {
 	wait_for 30 'test "$(status_of m state)" = CONNECTED'
 }
 
-for options in posix watch=nodes
+for options in watch=tree watch=nodes
 do
 	test_expect_success "$options: a change during a disconnection is found" - <<-\EOT
 		watch_tree $options && runs_after paused cut_off zk set /t/8/8 missed &&
@@ -240,7 +240,7 @@ do
 done
 
 test_expect_success 'a reconnection causes a walk only if the server cannot name the changes' - <<\EOT
-	watch_tree posix && look && calls=$(calls) && runs_after cut_off zk set /t/8/9 missed &&
+	watch_tree rw && look && calls=$(calls) && runs_after cut_off zk set /t/8/9 missed &&
 	look && look && calls=$(($(calls) - calls)) &&
 	case $TEST_SERVER in
 	zkfsd) test $calls -lt 1000 ;;
@@ -249,8 +249,8 @@ test_expect_success 'a reconnection causes a walk only if the server cannot name
 EOT
 
 test_expect_success 'the journal of a new mount is not taken for that of the old one' - <<\EOT
-	watch_tree posix &&
-	runs_after paused eval 'umount_zkfs m && zk set /t/8/7 missed && mount_in_background m posix &&
+	watch_tree rw &&
+	runs_after paused eval 'umount_zkfs m && zk set /t/8/7 missed && mount_in_background m &&
 		getfattr -n user.zk.journal m/t'
 EOT
 

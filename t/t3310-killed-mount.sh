@@ -95,7 +95,7 @@ writer () {
 
 # keeps_old_values MOUNT COMMAND: that command ends the mount while files are open.
 keeps_old_values () {
-	mount_zkfs "$1" posix && writer "$1" "$2" <<-\EOF
+	mount_zkfs "$1" && writer "$1" "$2" <<-\EOF
 	old("begun", "emptied", "patched", "synced", "log")
 	fds = [begin("begun", os.O_TRUNC), begin("emptied", os.O_TRUNC, b""), begin("patched", 0),
 	       begin("new", os.O_CREAT), begin("empty", os.O_CREAT, b""),

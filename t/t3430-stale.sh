@@ -9,11 +9,11 @@ is_stale () {
 
 test_expect_success 'what was read stays readable' - <<\EOT
 	start_zkfsd && start_proxy proxy &&
-	mount_zkfs other posix,timeout=10 &&
+	mount_zkfs other timeout=10 &&
 	mkdir other/d other/unseen && echo one >other/d/read && echo two >other/d/unread &&
 	echo old >other/d/changed && echo x >other/d/locked && echo x >other/unseen/f &&
 	ln -s read other/d/link && chmod 640 other/d/read &&
-	mount_zkfs m posix,stale,hard,timeout=2 "$(cat proxy/addr)" &&
+	mount_zkfs m stale,hard,timeout=2 "$(cat proxy/addr)" &&
 	mount_zkfs nodes stale,watch=nodes,timeout=2 "$(cat proxy/addr)" &&
 	mount_zkfs limited stale=3,timeout=2 "$(cat proxy/addr)" &&
 	cat m/d/link m/d/changed nodes/d/read limited/d/read && ls m &&

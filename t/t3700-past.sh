@@ -17,7 +17,7 @@ denied () {
 
 test_expect_success 'a deleted tree is there as it was, and cp -a and tar bring it back' - <<\EOT
 	chmod a+x . && start_zkfsd server maxSessionTimeout=60000 &&
-	mount_zkfs a posix && mount_zkfs b posix &&
+	mount_zkfs a && mount_zkfs b &&
 	make_sample sample && cp -a sample a/tree && describe sample >expected &&
 	now && rm -r a/tree &&
 	describe $then/tree >actual && test_cmp expected actual &&
@@ -65,7 +65,7 @@ test_expect_success 'types, .data, odd names, large values and locks are shown a
 EOT
 
 test_expect_success 'a mount with a chroot shows the past of that, and nothing above' - <<\EOT
-	mount_for_now inner posix $server_addr/app && now inner &&
+	mount_for_now inner rw $server_addr/app && now inner &&
 	rm inner/g &&
 	test_equal 'f g' "$(echo $(ls -A $then))" &&
 	test_equal '' "$(ls $then/..)" &&

@@ -23,7 +23,7 @@ follow () {
 }
 
 test_expect_success 'it has the lines of .zkfs/events, each with its zxid' - <<\EOT
-	chmod a+x . && start_zkfsd && zk create /app && mount_zkfs a posix $server_addr/app &&
+	chmod a+x . && start_zkfsd && zk create /app && mount_zkfs a rw $server_addr/app &&
 	from=$(next_zxid a) && follow a/.zkfs/events events &&
 	mkdir a/d && echo 1 >a/d/f && echo 2 >a/d/f && chmod 640 a/d/f && zk create /outside &&
 	echo 3 >a/d/g && mv a/d/g a/d/f && flock a/d/f true && rm -r a/d &&

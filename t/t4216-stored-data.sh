@@ -60,7 +60,7 @@ do
 	test_expect_success FUSE "$old: a mount shows the stored attributes, now and in the past" '
 		test_when_finished kill_servers &&
 		unpack $old killed && start_zkfsd killed &&
-		mount_for_now m posix &&
+		mount_for_now m &&
 		show_files m/files >actual &&
 		test_cmp expected/files actual &&
 		chmod 700 m/files/changed/bin/run && echo again >>m/files/changed/bin/run &&

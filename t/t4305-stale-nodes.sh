@@ -6,7 +6,7 @@ test_skip_file_without FUSE,INOTIFYWAIT,KAZOO
 
 # boot N [OPTIONS]
 boot () {
-	mount_zkfs "m$1" "${2:-posix,stale,bg,auth=digest:bob:secret}" "$1/zoo.cfg"
+	mount_zkfs "m$1" "${2:-stale,bg,auth=digest:bob:secret}" "$1/zoo.cfg"
 }
 
 # power_off N...: mount, replica and notifier are killed at once.

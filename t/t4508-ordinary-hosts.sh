@@ -76,7 +76,7 @@ init () {
 
 start_node () {
 	launch "node$1" nsenter -t "$(cat "host$1/pid")" -n -m -w "$builddir/zkfs" -f \
-		-o "posix,stale,bg,tls,ca=$PWD/node$1/ca.pem,cert=$PWD/node$1/client.pem" \
+		-o "stale,bg,tls,ca=$PWD/node$1/ca.pem,cert=$PWD/node$1/client.pem" \
 		"$PWD/node$1/zoo.cfg" "$PWD/m$1"
 }
 

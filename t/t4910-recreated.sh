@@ -66,7 +66,7 @@ test_expect_success 'two mounts use the relay' '
 	relay_addr=$(cat relay/log) &&
 	printf "create /%s old\n" append cas partial whole cut touch source from target mode acl data full |
 	cli &&
-	mount_zkfs m posix "$relay_addr" &&
+	mount_zkfs m rw "$relay_addr" &&
 	mount_zkfs plain "" "$relay_addr"
 '
 

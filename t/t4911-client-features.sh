@@ -41,7 +41,7 @@ changes_work () {
 
 test_expect_success 'a larger limit is learned' '
 	start_zkfsd server jute.maxbuffer=3000000 maxSessionTimeout=60000 &&
-	mount_zkfs m posix,timeout=60 &&
+	mount_zkfs m timeout=60 &&
 	session=$(status_of m session) &&
 	fill m/f 2900000 &&
 	test_fails_with "File too large" fill m/f 3000000 &&

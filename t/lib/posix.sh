@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# For tests of the option posix, on the mounts a and b.
+# For tests of modes, owners and links, on the mounts a and b.
 
 # other COMMAND...: as a user who is not root, and has the supplementary group 4000.
 other () {
@@ -10,8 +10,8 @@ other () {
 start_both () {
 	chmod a+x . &&
 	start_server &&
-	mount_zkfs a "posix${1:+,$1}" &&
-	mount_zkfs b "posix${1:+,$1}"
+	mount_zkfs a "${1-}" &&
+	mount_zkfs b "${1-}"
 }
 
 # both_show EXPECTED FORMAT PATH: what stat(1) prints on a, and after a sync on b.

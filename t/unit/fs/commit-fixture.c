@@ -174,7 +174,7 @@ void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
 {
 }
 
-bool node_shows_link(const struct fs *fs, const struct znode *znode)
+bool node_shows_link(const struct znode *znode)
 {
 	return false;
 }

@@ -77,7 +77,7 @@ static void a_masked_entry_is_no_masked_digest_and_is_restored(void **state)
 
 static void a_mode_follows_the_type_that_is_shown(void **state)
 {
-	const struct fs_options options = {.posix = true};
+	const struct fs_options options = {0};
 	struct attrs file = parsed("zkfs=1;type=file;mode=4640");
 	struct attrs dir = parsed("zkfs=1;type=dir;mode=2751");
 	struct attrs link = parsed("zkfs=1;type=link;mode=0777");
