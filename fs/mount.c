@@ -598,6 +598,7 @@ static void release(struct mount *mount)
 	contenders_free(fs->contenders);
 	files_free(fs->files);
 	predecessors_release(&fs->predecessors);
+	caller_mounts_release(&fs->confinement.mounts);
 	dir_free_all(fs);
 	virtual_free(fs->virtual);
 	if (fs->fuse)

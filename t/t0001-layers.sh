@@ -77,7 +77,7 @@ core/
 	listing root protect znode_acl znode_proof znode_era znode_limit znode_stale znode_ask
 	znode_shown ahead helper invalidator inval attr_store process birth call credentials
 	node_bare node_age place node_znode operands options predecessor retry signals trace
-	request pause znode_live
+	request pause caller_mounts confine znode_live
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
 	inject_move change_raise new_calls reach notifier prefetch turn inject change_one_shot

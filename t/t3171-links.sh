@@ -117,6 +117,12 @@ test_expect_success '.zkfs/local leads to the directory of this host' - <<\EOT
 	test_fails_with 'not permitted' rm a/.zkfs/local
 EOT
 
+test_expect_success 'a link that leaves the mount can be read, but not followed' - <<\EOT
+	echo local >beside && ln -s "$PWD/beside" a/out && ln -s "$PWD/b/f" a/in && sync b &&
+	test_equal "$PWD/beside text" "$(readlink b/out) $(cat b/in)" &&
+	test_fails_with 'Permission denied' cat b/out
+EOT
+
 test_expect_success 'with nosymfollow a link can be read, but not followed' - <<\EOT
 	mount_for_now strict posix,nosymfollow &&
 	test_equal f "$(readlink strict/link)" &&

@@ -31,7 +31,7 @@ test_expect_success 'mistakes are refused with one line' - <<\EOT
 	refused 64 'from 1 to 256' zkrun lock --holders 257 m1/f true &&
 	refused 69 'cannot run absent' zkrun lock m1/f absent &&
 	refused 66 'not on a zkfs mount' zkrun lock local true && ! test -e local &&
-	ln -s ../local m1/out && refused 66 'not on a zkfs mount' zkrun lock m1/out true &&
+	ln -s ../local m1/out && refused 66 'Permission denied' zkrun lock m1/out true &&
 	ln -s loop m1/loop && refused 66 'symbolic link' zkrun lock m1/loop true &&
 	refused 66 'No such file' zkrun lock m1/no/f true &&
 	mkdir m1/dir && refused 66 'a directory cannot' zkrun lock m1/dir true &&

@@ -7,6 +7,8 @@
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 
+#include "src/base/text.h"
+
 enum { ARGUMENT_COUNT = 4 };
 
 /* Before Linux 5.7, the read waits for a lock that execve(2) holds while it waits for the mount. */
@@ -61,6 +63,11 @@ static enum system_call classify(long number, const unsigned long arguments[ARGU
 	case SYS_utimensat: /* futimens(3) passes no path */
 		return arguments[1] ? CALL_UNKNOWN : CALL_ONCE;
 #endif
+#ifdef SYS_readlink
+	case SYS_readlink:
+#endif
+	case SYS_readlinkat:
+		return CALL_READLINK;
 	case SYS_statx:
 		return stat_with(arguments[2]);
 #ifdef SYS_newfstatat
@@ -75,7 +82,11 @@ static enum system_call classify(long number, const unsigned long arguments[ARGU
 	}
 }
 
-/* The line is "running", or the decimal number of the call and its hexadecimal arguments. */
+/*
+ * The line is "running", or the decimal number of the call, and then its arguments, the stack
+ * pointer and the program counter in hexadecimal. A worker of io_uring(7) has no program counter,
+ * and shows the call that its process was in when the worker was made.
+ */
 static enum system_call parse(const char *line)
 {
 	unsigned long arguments[ARGUMENT_COUNT];
@@ -84,6 +95,8 @@ static enum system_call parse(const char *line)
 
 	if (at == line)
 		return CALL_PENDING;
+	if (text_ends_with(line, " 0x0\n"))
+		return CALL_UNKNOWN;
 	for (int i = 0; i < ARGUMENT_COUNT; i++)
 		arguments[i] = strtoul(at, &at, 16);
 	return classify(number, arguments);

@@ -9,11 +9,12 @@
  * the call to root, and to the same user unless Yama forbids it.
  */
 enum system_call {
-	CALL_UNKNOWN, /* any other call, or /proc does not show it */
-	CALL_PENDING, /* the thread is not asleep yet; ask again */
-	CALL_CREATE,  /* open(2) with O_CREAT, which the kernel hides from an OPEN */
-	CALL_STAT,    /* stat(2) or access(2) of a path */
-	CALL_ONCE,    /* the program would get ESTALE: fstat(2), inotify_add_watch(2) and others */
+	CALL_UNKNOWN,  /* any other call, or /proc does not show it */
+	CALL_PENDING,  /* the thread is not asleep yet; ask again */
+	CALL_CREATE,   /* open(2) with O_CREAT, which the kernel hides from an OPEN */
+	CALL_STAT,     /* stat(2) or access(2) of a path */
+	CALL_READLINK, /* readlink(2) or readlinkat(2), of a program of our own architecture */
+	CALL_ONCE,     /* the program would get ESTALE: fstat(2), inotify_add_watch(2) and others */
 };
 
 /* A thread is taken to fall asleep, or to make its next request, within this time. */

@@ -7,6 +7,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fs/core/ahead.h"
+#include "fs/core/confine.h"
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
@@ -89,6 +90,7 @@ struct fs {
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
 	struct ahead ahead;
+	struct confinement confinement;
 	struct incidents incidents;
 	struct node_table nodes;
 	struct predecessors predecessors;

@@ -5,6 +5,8 @@ fs_libfs_a_SOURCES += \
 	%D%/attrs.c %D%/attrs.h \
 	%D%/birth.c %D%/birth.h \
 	%D%/call.c %D%/call.h \
+	%D%/caller_mounts.c %D%/caller_mounts.h \
+	%D%/confine.c %D%/confine.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fs.h \
 	%D%/helper.c %D%/helper.h \

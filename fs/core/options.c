@@ -71,6 +71,7 @@ static const char usage[] =
 	"  exec, noexec           allow programs to run (default), or refuse them\n"
 	"  symfollow, nosymfollow\n"
 	"                         follow symbolic links (default), or refuse to\n"
+	"  links=inside|any       follow only links within the mount (default), or all\n"
 	"  allow_other            let all users use the mount (default for root)\n"
 	"  allow_root             let only the mounting user and root use it\n"
 	"  default_permissions    let the kernel check modes (default for root)\n"
@@ -386,6 +387,14 @@ static bool set_link(struct fs_options *options, const char *value)
 	return options->link_copies;
 }
 
+static bool set_links(struct fs_options *options, const char *value)
+{
+	if (!value || (strcmp(value, "inside") != 0 && strcmp(value, "any") != 0))
+		return false;
+	options->follows_any_link = strcmp(value, "any") == 0;
+	return true;
+}
+
 static bool add_auth(struct fs_options *options, const char *text)
 {
 	const char *colon = text ? strchr(text, ':') : NULL;
@@ -445,6 +454,7 @@ static const struct mount_option {
 	 set_history_retain},
 	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
 	{"link", "link=copy", set_link},
+	{"links", "links=inside or links=any", set_links},
 	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
 	{"debug", "debug, without a value", set_debug},
 	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},

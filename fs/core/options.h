@@ -49,7 +49,8 @@ struct fs_options {
 	bool auto_unmount;
 	bool noexec;
 	bool nosymfollow;
-	bool remount; /* change the mount at dir; source is not looked at */
+	bool follows_any_link; /* links=any: fs/core/confine.h */
+	bool remount;          /* change the mount at dir; source is not looked at */
 	bool default_permissions;
 	size_t jute_maxbuffer; /* 0: not given */
 	int64_t cache_size;    /* in bytes: fs/memory.h */

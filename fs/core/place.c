@@ -26,16 +26,12 @@ void place_shown_name(const struct fs *fs, struct bytes path, char ret_shown[])
 	name_show(zk_path_name(path), fs_is_root(fs, zk_path_parent(path)), ret_shown);
 }
 
-char *place_shown_path(const struct fs *fs, const struct node *dir)
+void place_append_path(const struct fs *fs, const char *path, struct buf *text)
 {
-	struct bytes path = bytes_of_text(dir->path);
 	size_t root_size = strcmp(fs->root_path, "/") == 0 ? 0 : strlen(fs->root_path);
-	const char *at = dir->path + root_size;
-	struct buf text;
-	char *result;
+	const char *at = path + root_size;
 
-	ASSERT((size_t)path.size >= root_size);
-	buf_init(&text, 4 * (NAME_SIZE_MAX + 1) * 4096UL);
+	ASSERT(strlen(path) >= root_size);
 	for (bool first = true; *at; first = false) {
 		char shown[NAME_SIZE_MAX + 1];
 		size_t size;
@@ -45,9 +41,18 @@ char *place_shown_path(const struct fs *fs, const struct node *dir)
 		if (size == 0)
 			break;
 		name_show(bytes_of(at, size), first, shown);
-		buf_printf(&text, "%s%s", first ? "" : "/", shown);
+		buf_printf(text, "%s%s", first ? "" : "/", shown);
 		at += size;
 	}
+}
+
+char *place_shown_path(const struct fs *fs, const struct node *dir)
+{
+	struct buf text;
+	char *result;
+
+	buf_init(&text, 4 * (NAME_SIZE_MAX + 1) * 4096UL);
+	place_append_path(fs, dir->path, &text);
 	if (dir->kind == NODE_ZKFS)
 		buf_append_text(&text, ".zkfs");
 	if (dir->kind == NODE_MODE) {

@@ -2,6 +2,7 @@
 #define FS_PLACE_H
 
 #include "fs/core/node.h"
+#include "src/base/buf.h"
 #include "src/base/bytes.h"
 
 struct fs;
@@ -48,7 +49,10 @@ int place_parse(const struct fs *fs, const struct node *dir, const char *shown,
 /* The shown name of a znode in its directory. */
 void place_shown_name(const struct fs *fs, struct bytes path, char ret_shown[]);
 
-/* The path of a directory, relative to the root, in shown names. The caller frees it. */
+/* Append the path of a znode, relative to the root, in shown names. */
+void place_append_path(const struct fs *fs, const char *path, struct buf *text);
+
+/* The same path for a directory of any kind. The caller frees it. */
 char *place_shown_path(const struct fs *fs, const struct node *dir);
 
 #endif

@@ -7,6 +7,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "src/base/text.h"
+
 /* Space for the first lines: Name (at most 64 escaped bytes), Umask, State, Tgid, PPid. */
 enum { STATUS_SIZE = 512 };
 
@@ -76,6 +78,24 @@ bool process_has_thread(pid_t process, pid_t thread)
 		return false;
 	(void)snprintf(path, sizeof(path), "/proc/%d/task/%d", (int)process, (int)thread);
 	return faccessat(AT_FDCWD, path, R_OK, 0) == 0;
+}
+
+/* NSpid has our ID in each namespace, from that of /proc down to our own. */
+bool process_ids_match_proc(void)
+{
+	FILE *file = fopen("/proc/self/status", "re");
+	bool is_nested = false;
+	size_t capacity = 0;
+	char *line = NULL;
+
+	if (!file)
+		return false;
+	while (getline(&line, &capacity, file) > 0)
+		if (text_begins_with(line, "NSpid:"))
+			is_nested = strchr(line, '\t') != strrchr(line, '\t');
+	free(line);
+	(void)fclose(file); /* it was only read */
+	return !is_nested;
 }
 
 struct viewer viewer_resolve(const struct viewer *caller)

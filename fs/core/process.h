@@ -17,6 +17,9 @@ pid_t process_group_of_thread(pid_t thread);
 /* Check a guess, which is cheap for any thread. */
 bool process_has_thread(pid_t process, pid_t thread);
 
+/* Whether /proc is that of our PID namespace. In another one, a caller's ID is somebody else's. */
+bool process_ids_match_proc(void);
+
 /* The caller of a request. */
 struct viewer {
 	pid_t thread;  /* as FUSE tells it */

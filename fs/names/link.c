@@ -1,43 +1,54 @@
 #include "fs/names/link.h"
 
 #include <errno.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "src/zk/code.h"
+#include "fs/core/confine.h"
+#include "src/zk/path.h"
 
-static void give_target(struct request *request, struct bytes target)
+/* A detached node keeps its path, but its name in the kernel moves along with its directory. */
+static bool is_at_path(const struct fs *fs, const struct node *node)
 {
-	if (memchr(target.data, '\0', bytes_size(target)))
-		request_reply_error(request, EIO);
-	else
-		request_reply_data(request, target.data, bytes_size(target));
+	const struct node *dir;
+
+	if (node->attached)
+		return true;
+	dir = node_of_path(fs, zk_path_parent(bytes_of_text(node->path)));
+	return dir && dir->nodeid == node->parent_nodeid && !node->is_misplaced;
 }
 
 /* A link that has replaced this one answers for it, so that no path walk fails in between. */
 static void on_value(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct request *request = data;
+	struct node *node = request->data;
+	struct fs *fs = request->fs;
 
 	if (error) {
 		request_reply_error(request, error);
-	} else if (node_shows_link(request->fs, znode)) {
-		give_target(request, value_data(znode->value));
+	} else if (node_shows_link(fs, znode)) {
+		confine_answer(request, node->path,
+			       is_at_path(fs, node) ? LINK_AT_PATH : LINK_ADRIFT,
+			       value_data(znode->value));
 	} else {
 		/* ESTALE makes the kernel look the name up again. */
 		request_reply_error(request, ESTALE);
 	}
+	node_drop(fs, node);
 	request_drop(request);
 }
 
 void link_read(struct request *request, struct node *node)
 {
-	char target[NODE_LOCAL_SIZE_MAX];
+	char memory[NODE_LOCAL_SIZE_MAX];
 
 	if (node->kind == NODE_LOCAL) {
-		give_target(request, node_local_target(target));
+		struct bytes target = node_local_target(memory);
+
+		request_reply_data(request, target.data, bytes_size(target));
 		return;
 	}
 	request_hold(request);
+	node_hold(node);
+	request->data = node;
 	znode_get(request->fs, bytes_of_text(node->path), ZNODE_DATA, on_value, request);
 }

@@ -5,7 +5,7 @@
 
 /*
  * readlink(2). With the option posix, a symbolic link is a znode whose value is the target, and
- * whose stored type says so. The kernel caches no target, and the mount never interprets one.
+ * whose stored type says so. fs/core/confine.h decides whether the kernel may follow it.
  */
 void link_read(struct request *request, struct node *node);
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "fs/core/confine.h"
 #include "fs/core/name.h"
 #include "fs/past/visit.h"
 #include "src/base/mem.h"
@@ -52,10 +53,10 @@ void at_getxattr(struct request *request, const struct old *old, const char *nam
 
 static void give_target(struct request *request, struct old *old, void *data, int error)
 {
-	if (error || memchr(old->value->data, '\0', old->value->size))
-		request_reply_error(request, error ? error : EIO);
+	if (error)
+		request_reply_error(request, error);
 	else
-		request_reply_data(request, old->value->data, old->value->size);
+		confine_answer(request, old->path, LINK_IN_PAST, value_data(old->value));
 }
 
 void at_readlink(struct request *request, struct old *old)

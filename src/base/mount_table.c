@@ -56,6 +56,7 @@ static bool parse_line(char *line, struct mount_entry *ret_entry)
 		return false;
 	*ret_entry = (struct mount_entry){.line = line,
 					  .id = strtol(fields[0], NULL, 10),
+					  .parent_id = strtol(fields[1], NULL, 10),
 					  .device = parse_device(fields[2]),
 					  .root = unescape(fields[3]),
 					  .point = unescape(fields[4]),
@@ -116,17 +117,37 @@ static const char *part_below(const char *path, const char *directory)
 	return without_final_slash(path + size);
 }
 
-const struct mount_entry *mount_table_find(const struct mount_table *table, const char *path)
+static const struct mount_entry *parent_of(const struct mount_table *table,
+					   const struct mount_entry *entry)
+{
+	for (size_t i = 0; i < table->count; i++)
+		if (table->entries[i].id == entry->parent_id && &table->entries[i] != entry)
+			return &table->entries[i];
+	return NULL;
+}
+
+/* The first mount on parent that path passes; it covers the others. NULL stands for the top. */
+static const struct mount_entry *find_child(const struct mount_table *table,
+					    const struct mount_entry *parent, const char *path)
 {
 	const struct mount_entry *found = NULL;
 
 	for (size_t i = 0; i < table->count; i++) {
 		const struct mount_entry *entry = &table->entries[i];
 
-		if (part_below(path, entry->point) &&
-		    (!found || strlen(entry->point) >= strlen(found->point)))
+		if (part_below(path, entry->point) && parent_of(table, entry) == parent &&
+		    (!found || strlen(entry->point) <= strlen(found->point)))
 			found = entry;
 	}
+	return found;
+}
+
+const struct mount_entry *mount_table_find(const struct mount_table *table, const char *path)
+{
+	const struct mount_entry *found = NULL;
+
+	for (const struct mount_entry *child; (child = find_child(table, found, path));)
+		found = child;
 	return found;
 }
 

@@ -12,8 +12,9 @@
  * paths here are absolute and have no symbolic links, and no function accesses them.
  */
 struct mount_entry {
-	char *line;       /* the memory of the strings */
-	long id;          /* mnt_id in /proc/PID/fdinfo */
+	char *line; /* the memory of the strings */
+	long id;    /* mnt_id in /proc/PID/fdinfo */
+	long parent_id;
 	dev_t device;     /* the same for all mounts of one file system */
 	const char *root; /* the directory of the file system that is mounted */
 	const char *point;

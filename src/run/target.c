@@ -109,9 +109,10 @@ static int follow_link(struct walk *walk)
 		return -ELOOP;
 	if ((size_t)size + strlen(walk->rest) >= sizeof(path))
 		return -ENAMETOOLONG;
-	/* The kernel must agree to follow the link: the mount may have nosymfollow. */
-	if (faccessat(target->dir_fd, target->name, F_OK, 0) < 0 && errno == ELOOP)
-		return -ELOOP;
+	/* The kernel must agree to follow the link: the mount may refuse it, or have nosymfollow. */
+	if (fstatat(target->dir_fd, target->name, &(struct stat){0}, 0) < 0 &&
+	    (errno == ELOOP || errno == EACCES))
+		return -errno;
 	target->link_times += (uint64_t)target->stat.st_ctim.tv_sec * 1000000000 +
 			      (uint64_t)target->stat.st_ctim.tv_nsec;
 	memcpy(path + size, walk->rest, strlen(walk->rest) + 1);

@@ -73,6 +73,7 @@ EXTRA_DIST += \
 	%D%/tls.sh \
 	%D%/trips.py \
 	%D%/trips.sh \
+	%D%/uring.py \
 	%D%/web-servers.py \
 	%D%/whole-tree.py \
 	%D%/zk_run.py \
