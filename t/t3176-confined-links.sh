@@ -111,8 +111,13 @@ test_expect_success RSYNC 'ls, tar, cp and rsync see every link' - <<\EOT
 	done
 EOT
 
-test_expect_success 'readlink works if the mount answers before the caller is asleep' - <<\EOT
-	seq 4 | xargs -P 4 -n 1 "$PYTHON" -c 'import os; [os.readlink("b/out/climbs") for _ in range(500)]'
+test_expect_success 'readlink works for a caller that signals keep waking up' - <<\EOT
+	seq 4 | xargs -P 4 -n 1 "$PYTHON" -c 'if 1:
+		import os, signal
+		signal.signal(signal.SIGALRM, lambda *_: None)
+		signal.setitimer(signal.ITIMER_REAL, 0.0002, 0.0002)
+		[os.readlink("b/out/climbs") for _ in range(300)]
+		signal.setitimer(signal.ITIMER_REAL, 0)'
 EOT
 
 test_expect_success 'a refused link can be replaced and removed' - <<\EOT
