@@ -73,6 +73,17 @@ test_expect_success 'with noinotify, too, ro can be lifted' - <<\EOT
 	echo five >quiet/f
 EOT
 
+test_expect_success 'auth= logs in, and no process of the mount shows its password' - <<\EOT
+	mkdir -p m && test_when_finished "umount_zkfs m" &&
+	TEST_MOUNT=$PWD/m ./mount.zkfs -s "$server_addr" m -o auth=digest:one:Pa55word,acl=auth::cdrwa \
+		-o auth=digest:two:Pa55,Pa55word &&
+	echo value >m/secret && sync w && test_fails_with denied cat w/secret &&
+	for pid in $(mount_pids m); do tr '\0' ' ' <"/proc/$pid/cmdline" && echo; done >commands &&
+	test_equal 3 "$(grep -c auth= commands)" && ! grep Pa55 commands &&
+	mount_for_now one auth=digest:one:Pa55word && cat one/secret &&
+	! grep -a Pa55 "/proc/$(mount_pid one)/cmdline"
+EOT
+
 test_expect_success 'allow_root shuts other users out' - <<\EOT
 	mount_for_now m allow_root &&
 	cat m/f &&

@@ -587,7 +587,16 @@ static int apply_option(struct fs_options *options, const char *text,
 	return status;
 }
 
-static int apply_option_list(struct fs_options *options, const char *list, bool sloppy,
+/* Every local user can read a command line. With mount -s, any later option may be its password. */
+static void hide_login(char *argument, const char *text, const struct list_place *place)
+{
+	size_t kept_size = text_begins_with(text, "auth=") ? strlen("auth=") : 0;
+
+	if (kept_size || (place->follows_login && place->is_sloppy))
+		memset(argument + kept_size, '*', strlen(text) - kept_size);
+}
+
+static int apply_option_list(struct fs_options *options, char *list, bool sloppy,
 			     struct error *ret_error)
 {
 	struct list_place place = {.is_sloppy = sloppy};
@@ -611,6 +620,7 @@ static int apply_option_list(struct fs_options *options, const char *list, bool 
 				rest = (char *)end + 1;
 			}
 		}
+		hide_login(list + (text - copy), text, &place);
 		if (*text)
 			status = apply_option(options, text, &place, ret_error);
 		place.follows_login |= text_begins_with(text, "auth=");
@@ -715,7 +725,7 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 		{0},
 	};
 	bool helper = is_mount_helper(argv[0]);
-	const char *lists[64];
+	char *lists[64];
 	size_t list_count = 0;
 	bool sloppy = false;
 	int status = FS_EXIT_OK;

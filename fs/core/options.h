@@ -91,7 +91,7 @@ enum {
 /*
  * Parse the command line. Returns 0, or an exit status with one sentence for
  * stderr in ret_error. --help and --version print and
- * set *ret_done.
+ * set *ret_done. The logins of auth= are overwritten in argv.
  */
 int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
 		     struct error *ret_error);
