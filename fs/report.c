@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "fs/core/options.h"
 #include "src/base/daemon.h"
@@ -50,6 +51,8 @@ void report_ready(struct report *report)
 {
 	if (report->fd < 0)
 		return;
+	/* Until the caller has its answer, autofs lets only the caller's group reach the mount. */
+	(void)setsid(); /* can't fail: the child of a fork leads no group */
 	daemon_detach(DAEMON_NO_STDERR);
 	report_open_log(report, NULL);
 	send_report(report, FS_EXIT_OK);

@@ -84,6 +84,24 @@ test_expect_success 'auth= logs in, and no process of the mount shows its passwo
 	! grep -a Pa55 "/proc/$(mount_pid one)/cmdline"
 EOT
 
+# autofs makes every process outside the automounter's group wait until the mount command has ended.
+test_expect_success STRACE 'no process leaves the group of its caller before it is done with the mount point' - <<\EOT
+	mkdir -p m && test_when_finished "umount_zkfs m" &&
+	TEST_MOUNT=$PWD/m strace -DDD -f -o trace -e trace=%file,%process,setsid \
+		"$builddir/zkfs" -o posix "$PWD/own-data/" "$PWD/m" &&
+	wait_for 10 'test "$(grep -c "setsid(" trace)" = 4' &&
+	test_grep " mount(.*\"$PWD/m\"" trace &&
+	awk -v point="\"$PWD/m[\"/]" '
+		/setsid\(/ { has_left[$1] = 1 }
+		/(clone3?|fork)[( ].* = [0-9]+$/ && has_left[$1] { has_left[$NF] = 1 }
+		has_left[$1] && $0 ~ point && !/execve/' trace >late &&
+	test_cmp /dev/null late &&
+	for pid in $(mount_pids m)
+	do
+		grep -q strace "/proc/$pid/comm" || test_equal "$pid" $(ps -o sid= -p "$pid") || return 1
+	done
+EOT
+
 test_expect_success 'allow_root shuts other users out' - <<\EOT
 	mount_for_now m allow_root &&
 	cat m/f &&

@@ -115,6 +115,7 @@ static void serve(int socket)
 	int32_t count;
 	int device;
 
+	(void)setsid(); /* signals for the group of whoever has mounted must not end it */
 	child.socket = socket;
 	/* Without the thread, only rule 2 is lost. */
 	(void)pthread_create(&thread, NULL, outlive_mount, &child);

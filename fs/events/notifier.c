@@ -123,6 +123,7 @@ static int attach(struct child *child, const char *dir)
 	int error = reach_attach(&child->reach, dir);
 	int fd = error ? error : reach_open(&child->reach, ".zkfs");
 
+	(void)setsid(); /* no earlier, because autofs would have held these lookups up */
 	if (fd < 0)
 		return fd;
 	close(fd);

@@ -140,6 +140,7 @@ void background_enter(void)
 	char *log_file = background_log_file();
 
 	report_fd = daemon_fork("zkfsd", EXIT_FAILURE);
+	(void)setsid();                /* can't fail: the child of a fork leads no group */
 	(void)signal(SIGHUP, SIG_IGN); /* can't fail */
 	open_log(log_file);
 	free(log_file);

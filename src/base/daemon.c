@@ -57,7 +57,6 @@ int daemon_fork(const char *program, int failure_status)
 	(void)close(fds[pid > 0 ? 1 : 0]); /* nothing was written */
 	if (pid > 0)
 		_exit(wait_for_child(pid, fds[0], program, failure_status));
-	(void)setsid(); /* can't fail: the child of a fork leads no group */
 	inherited_close();
 	return fds[1];
 }

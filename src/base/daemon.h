@@ -9,14 +9,16 @@
  *	int fd = daemon_fork("zkfsd", 1);
  *
  *	... start, and write complaints to fd ...
+ *	setsid();
  *	daemon_detach(DAEMON_NO_STDERR);
  *	daemon_report(fd, 0);
  */
 enum { DAEMON_NO_STDERR = -1 };
 
 /*
- * Only the child returns, in a new session and without inherited descriptors (inherited.h). The
- * result is its end of the pipe. If it dies without a report, the parent exits with failure_status.
+ * Only the child returns, without inherited descriptors (inherited.h). It calls setsid(2) itself.
+ * The result is its end of the pipe. If it dies without a report, the parent exits with
+ * failure_status.
  */
 int daemon_fork(const char *program, int failure_status);
 
