@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -18,6 +19,13 @@
 /* The commands of a remount, and the bits of their result. */
 enum { MAKE_WRITABLE = _IO('z', 0xe0), MAKE_READ_ONLY = _IO('z', 0xe1) };
 enum { WAS_READ_ONLY = 1, MAY_FLAG_READ_ONLY = 2 };
+
+/* The result of this command is 1 if the mount has another setting for the option. */
+struct comparison {
+	char name[32];
+	uint64_t hash; /* fs_options_hash */
+};
+#define COMPARE_OPTION _IOW('z', 0xe2, struct comparison)
 
 /* libfuse takes its mount options as text; a comma within one is written "\,". */
 char *mount_flags_text(const struct fs_options *options)
@@ -106,18 +114,30 @@ int mount_flags_keep_auto_unmount(const struct fs *fs)
 
 /* ---- remount ---- */
 
-void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command)
+static bool differs(const struct fs_options *options, struct bytes input)
 {
+	struct comparison comparison;
+
+	memcpy(&comparison, input.data, sizeof(comparison));
+	comparison.name[sizeof(comparison.name) - 1] = '\0';
+	return comparison.hash != fs_options_hash(options, comparison.name);
+}
+
+void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command, struct bytes input)
+{
+	bool compares = command == COMPARE_OPTION && bytes_size(input) == sizeof(struct comparison);
 	uid_t user = fuse_req_ctx(fuse)->uid;
 	int result = fs->is_read_only ? WAS_READ_ONLY : 0;
 
 	/* libfuse fails for a caller that is gone. */
-	if (command != MAKE_WRITABLE && command != MAKE_READ_ONLY) {
+	if (command != MAKE_WRITABLE && command != MAKE_READ_ONLY && !compares) {
 		trace_end(&fs->trace, ENOTTY);
 		(void)fuse_reply_err(fuse, ENOTTY);
 	} else if (user != 0 && user != geteuid()) {
 		trace_end(&fs->trace, EPERM);
 		(void)fuse_reply_err(fuse, EPERM);
+	} else if (compares) {
+		(void)fuse_reply_ioctl(fuse, differs(fs->options, input), NULL, 0);
 	} else {
 		fs->is_read_only = command == MAKE_READ_ONLY;
 		log_info("mount", "%s is remounted %s", fs->options->dir,
@@ -125,6 +145,37 @@ void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command)
 		(void)fuse_reply_ioctl(
 			fuse, result | (may_flag_read_only(fs) ? MAY_FLAG_READ_ONLY : 0), NULL, 0);
 	}
+}
+
+static bool is_changeable(const char *name)
+{
+	static const char *const names[] = {"remount", "ro",        "rw",         "exec",
+					    "noexec",  "symfollow", "nosymfollow"};
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (strcmp(names[i], name) == 0)
+			return true;
+	return false;
+}
+
+/* Finds a given option that the mount has with another setting, and can't change. */
+static int find_conflict(int status_fd, const struct fs_options *options, const char **ret_name)
+{
+	for (size_t i = 0; i < options->given_count; i++) {
+		const char *name = options->given[i];
+		struct comparison comparison = {.hash = fs_options_hash(options, name)};
+		int result;
+
+		(void)snprintf(comparison.name, sizeof(comparison.name), "%s", name); /* it fits */
+		result = is_changeable(name) ? 0 : ioctl(status_fd, COMPARE_OPTION, &comparison);
+		if (result < 0)
+			return -errno;
+		if (result > 0) {
+			*ret_name = name;
+			break;
+		}
+	}
+	return 0;
 }
 
 static int remount_by(int status_fd, const struct fs_options *options)
@@ -145,6 +196,7 @@ static int remount_by(int status_fd, const struct fs_options *options)
 
 int mount_flags_remount(const struct fs_options *options, struct error *ret_error)
 {
+	const char *conflict = NULL;
 	char *name;
 	int error;
 	int fd;
@@ -153,10 +205,17 @@ int mount_flags_remount(const struct fs_options *options, struct error *ret_erro
 		return error_set(ret_error, FS_EXIT_MOUNT, "%s is not a zkfs mount", options->dir);
 	name = mem_printf("%s/.zkfs/status", options->dir);
 	fd = open(name, O_RDONLY | O_CLOEXEC);
-	error = fd < 0 ? -errno : remount_by(fd, options);
+	error = fd < 0 ? -errno : find_conflict(fd, options, &conflict);
+	if (!error && !conflict)
+		error = remount_by(fd, options);
 	free(name);
 	if (fd >= 0)
 		(void)close(fd); /* nothing was written */
+	if (conflict)
+		return error_set(ret_error, FS_EXIT_MOUNT,
+				 "can't remount %s: option '%s' differs from that of the running "
+				 "mount; to change it, unmount and mount again",
+				 options->dir, conflict);
 	if (!error)
 		return FS_EXIT_OK;
 	return error_set(ret_error, FS_EXIT_MOUNT, "can't remount %s: %s", options->dir,

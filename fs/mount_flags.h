@@ -26,9 +26,12 @@ int mount_flags_apply(const struct fs *fs, struct error *ret_error);
  */
 int mount_flags_keep_auto_unmount(const struct fs *fs);
 
-/* The command `mount -o remount`, in a process of its own. Returns an exit status. */
+/*
+ * The command `mount -o remount`, in a process of its own. Returns an exit status. It changes
+ * nothing if a given option differs from the running mount's and can't be changed.
+ */
 int mount_flags_remount(const struct fs_options *options, struct error *ret_error);
 /* Answer an ioctl(2) on .zkfs/status, which is how that command reaches the mount. */
-void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command);
+void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command, struct bytes input);
 
 #endif

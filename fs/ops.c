@@ -268,7 +268,7 @@ static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void 
 	bool may_have_lock = node && !(flags & FUSE_IOCTL_DIR) && !is_virtual(node);
 
 	if (node && node->kind == NODE_STATUS)
-		mount_flags_ioctl(fs_of(fuse), fuse, command);
+		mount_flags_ioctl(fs_of(fuse), fuse, command, bytes_of(input, input_size));
 	else if (may_have_lock && command == ZKFS_IOC_LEASE)
 		lock_lease(request_begin(fs_of(fuse), fuse), fi);
 	else if (may_have_lock && command == ZKFS_IOC_HOLD &&

@@ -58,6 +58,31 @@ test_expect_success 'remount switches between rw and ro, but not while a file is
 	refused 32 "not a zkfs mount" ./mount.zkfs - server -o remount,ro
 EOT
 
+test_expect_success 'a remount with another setting that it cannot change fails, and changes nothing' - <<\EOT
+	echo digest:one:word >logins && echo digest:one:other >other-logins &&
+	mount_for_now m timeout=5,hard,authfile=logins,cache=1m &&
+	for option in timeout=6 soft ephemeral uid=5 links=any acl=world:anyone:cdrwa cache=2m debug \
+		authfile=other-logins auth=digest:one:other principal=zk/host allow_root
+	do
+		refused 32 "option '${option%%=*}' differs" ./mount.zkfs - m -o "remount,ro,$option" || return 1
+	done &&
+	test -w m/f &&
+	remount m ro,timeout=5.0,hard,async,uid=root,links=inside,cache=1024k,auth=digest:one:word,_netdev &&
+	! test -w m/f &&
+	remount m rw && test -w m/f
+EOT
+
+test_expect_success 'a remount compares ACLs, and accepts what the kernel lists for allow_root' - <<\EOT
+	mount_for_now m allow_root,acl=world:anyone:cdrw &&
+	refused 32 "option 'acl' differs" ./mount.zkfs - m -o remount,acl=world:anyone:cdra &&
+	remount m noexec,acl=world:anyone:cdrw && flags_of m | grep noexec
+EOT
+
+test_expect_success 'other users cannot test guesses of a password' - <<\EOT
+	test_fails_with "not permitted" setpriv --reuid=65534 --regid=65534 --clear-groups \
+		"$PYTHON" -c 'import fcntl; fcntl.ioctl(0, 0x40287ae2, b"auth".ljust(40, b"\0"))' <r/.zkfs/status
+EOT
+
 test_expect_success 'ro holds at a mount point without the flag, and other users cannot lift it' - <<\EOT
 	mkdir bound && mount --bind r bound && test_when_finished "umount bound" &&
 	mount -i -o remount,bind,rw bound &&

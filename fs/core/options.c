@@ -18,6 +18,7 @@
 #include "src/base/mistyped.h"
 #include "src/base/needs.h"
 #include "src/base/number.h"
+#include "src/base/siphash.h"
 #include "src/base/text.h"
 #include "src/base/workdir.h"
 #include "src/client/auth_file.h"
@@ -435,38 +436,56 @@ static bool has_authfile(struct fs_options *options, const char *value)
 	return value && *value;
 }
 
+/* The member of struct fs_options that an option sets. A string has the size 0. */
+struct field {
+	size_t offset;
+	size_t size;
+};
+
+#define VALUE(member)                                                                              \
+	{                                                                                          \
+		offsetof(struct fs_options, member), sizeof((struct fs_options){}.member)          \
+	}
+#define STRING(member)                                                                             \
+	{                                                                                          \
+		offsetof(struct fs_options, member), 0                                             \
+	}
+
 static const struct mount_option {
 	const char *name;
 	const char *form; /* for the message about a wrong value */
 	bool (*set)(struct fs_options *options, const char *value);
+	struct field field;
 } mount_options[] = {
-	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout},
-	{"commit", "commit=SECONDS, e.g. commit=5", set_commit},
-	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale},
-	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl},
-	{"uid", "uid=NUMBER or uid=NAME of a user on this machine", set_uid},
-	{"gid", "gid=NUMBER or gid=NAME of a group on this machine", set_gid},
-	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
-	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
-	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
-	{"cache", "cache=SIZE in bytes, or with k, m or g; from 16k to 1024g", set_cache},
+	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout, VALUE(timeout_ms)},
+	{"commit", "commit=SECONDS, e.g. commit=5", set_commit, VALUE(commit_ms)},
+	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale, VALUE(stale_ms)},
+	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl, STRING(acl)},
+	{"uid", "uid=NUMBER or uid=NAME of a user on this machine", set_uid, VALUE(uid)},
+	{"gid", "gid=NUMBER or gid=NAME of a group on this machine", set_gid, VALUE(gid)},
+	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode, VALUE(file_mode)},
+	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode, VALUE(dir_mode)},
+	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer,
+	 VALUE(jute_maxbuffer)},
+	{"cache", "cache=SIZE in bytes, or with k, m or g; from 16k to 1024g", set_cache,
+	 VALUE(cache_size)},
 	{"history.retain", "history.retain=0, or a number with ms, s, m, h or d",
-	 set_history_retain},
-	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
-	{"link", "link=copy", set_link},
-	{"links", "links=inside or links=any", set_links},
-	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
-	{"debug", "debug, without a value", set_debug},
-	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
-	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
+	 set_history_retain, STRING(history_retain)},
+	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch, VALUE(watch)},
+	{"link", "link=copy", set_link, VALUE(link_copies)},
+	{"links", "links=inside or links=any", set_links, VALUE(follows_any_link)},
+	{"loglevel", "loglevel=error, warn, info or debug", set_log_level, VALUE(log_level)},
+	{"debug", "debug, without a value", set_debug, VALUE(log_level)},
+	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire, VALUE(fails_on_expire)},
+	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth, VALUE(auths)},
 	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",
-	 has_authfile},
-	{"ca", "ca=FILE, the trusted CA certificates", set_ca},
-	{"cert", "cert=FILE, the client certificate", set_cert},
-	{"key", "key=FILE, the private key of cert", set_key},
-	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas},
+	 has_authfile, VALUE(auths)},
+	{"ca", "ca=FILE, the trusted CA certificates", set_ca, STRING(ca)},
+	{"cert", "cert=FILE, the client certificate", set_cert, STRING(cert)},
+	{"key", "key=FILE, the private key of cert", set_key, STRING(key)},
+	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas, STRING(jaas)},
 	{"principal", "principal=SERVICE/HOST, the Kerberos principal of the servers",
-	 set_principal},
+	 set_principal, STRING(principal)},
 };
 
 /* Options without a value, and the bool that each sets. */
@@ -526,6 +545,48 @@ static const struct flag_option *find_flag(const char *name)
 	return NULL;
 }
 
+static void append_field(const struct fs_options *options, struct field field, struct buf *value)
+{
+	const void *member = (const char *)options + field.offset;
+	const char *string = field.size == 0 ? *(char *const *)member : NULL;
+
+	if (member == &options->auths) {
+		for (size_t i = 0; i < options->auth_count; i++)
+			buf_append(value, options->auths[i], strlen(options->auths[i]) + 1);
+	} else if (member == &options->has_allow_other) {
+		/* The kernel lists it also if it was not given, and for allow_root. */
+		buf_append(value, &(bool){options->allow_other || options->allow_root},
+			   sizeof(bool));
+	} else if (member != &options->acl || options->has_acl) {
+		buf_append(value, string ? string : member, string ? strlen(string) : field.size);
+	}
+}
+
+uint64_t fs_options_hash(const struct fs_options *options, const char *name)
+{
+	const struct mount_option *option = find_option(name);
+	const struct flag_option *flag = find_flag(name);
+	struct buf value;
+	uint64_t hash;
+
+	if (!option && !flag)
+		return 0;
+	buf_init(&value, SIZE_MAX); /* the options bound it */
+	append_field(options, option ? option->field : (struct field){flag->offset, sizeof(bool)},
+		     &value);
+	buf_append(&value, "", 1);
+	hash = siphash((const uint64_t[2]){0}, value.data, value.size);
+	buf_release(&value);
+	return hash;
+}
+
+static void note_given(struct fs_options *options, const char *name)
+{
+	options->given =
+		mem_realloc(options->given, (options->given_count + 1) * sizeof(*options->given));
+	options->given[options->given_count++] = name;
+}
+
 /* Where an option stands in its list. */
 struct list_place {
 	bool follows_login; /* so it may be the rest of a password that has a comma */
@@ -573,6 +634,8 @@ static int apply_option(struct fs_options *options, const char *text,
 		*value++ = '\0';
 	option = find_option(name);
 	flag = find_flag(name);
+	if (option || flag)
+		note_given(options, option ? option->name : flag->name);
 	if (flag && value)
 		status = refuse_value(name, value, NULL, place, ret_error);
 	else if (flag)
@@ -771,6 +834,7 @@ void fs_options_release(struct fs_options *options)
 	for (size_t i = 0; i < options->auth_count; i++)
 		free(options->auths[i]);
 	free(options->auths);
+	free(options->given);
 	free(options->source);
 	free(options->dir);
 	free(options->acl);

@@ -76,6 +76,8 @@ struct fs_options {
 	bool fails_on_expire;       /* nothing works any more once the session has expired */
 	char **auths;               /* "scheme:credentials", NULL at the end */
 	size_t auth_count;
+	const char **given; /* the names of the options that were given and have an effect */
+	size_t given_count;
 	struct config_file config; /* fs/configured.h; its path is NULL if none applies */
 	char *fsname;              /* what mount(8) and df show as the source */
 };
@@ -96,6 +98,9 @@ enum {
 int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
 		     struct error *ret_error);
 void fs_options_release(struct fs_options *options);
+
+/* A hash of the setting that the named option controls, which is the same in every process. */
+uint64_t fs_options_hash(const struct fs_options *options, const char *name);
 
 /* Adds the logins of a file. Returns 0, or an exit status with a sentence. */
 int fs_options_read_authfile(struct fs_options *options, const char *path, struct error *ret_error);
