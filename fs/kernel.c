@@ -19,7 +19,7 @@
 /* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
 enum { WRITE_SIZE_MAX = 1 << 20 };
 
-/* libfuse 3.17 has functions for the capabilities, and passes PARALLEL_DIROPS on to the kernel. */
+/* libfuse 3.17 has functions for the capabilities. */
 #define HAS_FEATURE_FLAGS (FUSE_VERSION >= FUSE_MAKE_VERSION(3, 17))
 
 /* Turns one capability on, if the kernel has it, or off. */
@@ -76,16 +76,6 @@ struct fuse_session *kernel_new_session(struct fs *fs)
 	return fuse;
 }
 
-#if HAS_FEATURE_FLAGS
-
-static bool answer_init(struct fuse_session *fuse, const struct fuse_buf *request)
-{
-	fuse_session_process_buf(fuse, request);
-	return true;
-}
-
-#else
-
 /* Returns the size of libfuse's reply, which goes to a pipe instead of the kernel; or -1. */
 static ssize_t capture_reply(struct fuse_session *fuse, const struct fuse_buf *request, void *reply,
 			     size_t size_max)
@@ -109,20 +99,34 @@ static ssize_t capture_reply(struct fuse_session *fuse, const struct fuse_buf *r
 	return size;
 }
 
-/* These versions accept PARALLEL_DIROPS, but leave it out of their reply. It is added here. */
-static bool answer_init(struct fuse_session *fuse, const struct fuse_buf *request)
+/* The reply to INIT, with the fields that linux/fuse.h has only from Linux 6.15 on. */
+struct init_reply {
+	struct fuse_out_header header;
+	uint32_t major, minor, max_readahead, flags;
+	uint32_t sizes[4];
+	uint32_t flags2, max_stack_depth;
+	uint16_t request_timeout_s;
+	uint16_t unused[11];
+};
+static_assert(sizeof(struct init_reply) ==
+	      sizeof(struct fuse_out_header) + sizeof(struct fuse_init_out));
+
+enum { INIT_HAS_FLAGS2 = 1 << 30, INIT_FLAGS2_REQUEST_TIMEOUT = 1 << 10 };
+
+/* libfuse sends PARALLEL_DIROPS only from 3.17 on, and a timeout from 3.18 on. They are added here. */
+static bool answer_init(const struct fs *fs, const struct fuse_buf *request)
 {
-	struct {
-		struct fuse_out_header header;
-		struct fuse_init_out init;
-	} reply = {0};
-	ssize_t size = capture_reply(fuse, request, &reply, sizeof(reply));
+	struct init_reply reply = {0};
+	ssize_t size = capture_reply(fs->fuse, request, &reply, sizeof(reply));
 
-	reply.init.flags |= FUSE_PARALLEL_DIROPS;
-	return size > 0 && write(fuse_session_fd(fuse), &reply, (size_t)size) == size;
+	reply.flags |= FUSE_PARALLEL_DIROPS;
+	if (fs->wait_max_ms) {
+		reply.flags |= INIT_HAS_FLAGS2;
+		reply.flags2 |= INIT_FLAGS2_REQUEST_TIMEOUT;
+		reply.request_timeout_s = MOUNTPOINT_REQUEST_TIMEOUT_S;
+	}
+	return size > 0 && write(fuse_session_fd(fs->fuse), &reply, (size_t)size) == size;
 }
-
-#endif
 
 bool kernel_handshake(struct fs *fs)
 {
@@ -134,7 +138,7 @@ bool kernel_handshake(struct fs *fs)
 	do
 		size = fuse_session_receive_buf(fs->fuse, &request);
 	while (size == -EINTR);
-	is_answered = size > 0 && answer_init(fs->fuse, &request) && !fuse_session_exited(fs->fuse);
+	is_answered = size > 0 && answer_init(fs, &request) && !fuse_session_exited(fs->fuse);
 	free(request.mem);
 	return is_answered && fcntl(fd, F_SETFL, fcntl(fd, F_GETFL) | O_NONBLOCK) == 0;
 }

@@ -127,7 +127,7 @@ uint64_t mountpoint_request_max_ms(void)
 {
 	uint64_t usual = read_seconds("/proc/sys/fs/fuse/default_request_timeout");
 	uint64_t most = read_seconds("/proc/sys/fs/fuse/max_request_timeout");
-	uint64_t seconds = usual && (!most || usual < most) ? usual : most;
+	uint64_t seconds = usual && !most ? MOUNTPOINT_REQUEST_TIMEOUT_S : most;
 
 	return seconds * 800;
 }

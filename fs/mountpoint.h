@@ -27,9 +27,10 @@ bool mountpoint_is_inside_zkfs(const char *path);
 
 /*
  * How long a request to a FUSE file system may take before the kernel ends the mount, less what
- * a clean answer needs; 0: as long as it wants. fs.fuse.default_request_timeout and
- * max_request_timeout, since Linux 6.15.
+ * a clean answer needs; 0: as long as it wants. Since Linux 6.15, fs.fuse.max_request_timeout is
+ * such a limit. So is default_request_timeout, but the mount then asks for the longest one instead.
  */
+enum { MOUNTPOINT_REQUEST_TIMEOUT_S = UINT16_MAX };
 uint64_t mountpoint_request_max_ms(void);
 
 #endif

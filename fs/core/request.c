@@ -107,6 +107,21 @@ static void withdraw(struct request *request, int error)
 	request_drop(request);
 }
 
+static uint64_t time_left_ms(const struct request *request)
+{
+	uint64_t max_ms = request->fs->wait_max_ms;
+	uint64_t waited_ms = (uint64_t)(loop_now_ms(request->fs->loop) - request->begun_ms);
+
+	if (max_ms == 0)
+		return UINT64_MAX;
+	return max_ms > waited_ms ? max_ms - waited_ms : 0;
+}
+
+bool request_is_overdue(const struct request *request)
+{
+	return time_left_ms(request) == 0;
+}
+
 /*
  * A caller that survives its signal is to learn what became of its change, as on a local disk. So
  * it waits on, but no longer than for a server.
@@ -115,7 +130,7 @@ static bool outlasts_signal(const struct request *request)
 {
 	const struct fs *fs = request->fs;
 
-	return request->changing && request->interrupted &&
+	return request->changing && request->interrupted && !request_is_overdue(request) &&
 	       loop_now_ms(fs->loop) - request->interrupted_ms < fs->options->timeout_ms &&
 	       !signals_are_fatal(request->caller.thread);
 }
@@ -133,10 +148,11 @@ static void on_deadline(uv_timer_t *timer)
 		withdraw(deadline->request, deadline->error);
 }
 
-/* Set the end of the wait, or change it. */
+/* Set the end of the wait, or change it, but not beyond the kernel's limit. */
 static void set_deadline(struct request *request, uint64_t ms, int error)
 {
 	struct deadline *deadline = request->deadline;
+	uint64_t left_ms = time_left_ms(request);
 
 	if (!deadline) {
 		deadline = request->deadline = mem_zalloc(sizeof(*deadline));
@@ -146,7 +162,7 @@ static void set_deadline(struct request *request, uint64_t ms, int error)
 		deadline->timer.data = deadline;
 	}
 	deadline->error = error;
-	(void)uv_timer_start(&deadline->timer, on_deadline, ms, 0);
+	(void)uv_timer_start(&deadline->timer, on_deadline, ms < left_ms ? ms : left_ms, 0);
 }
 
 static void on_interrupt(fuse_req_t fuse, void *data)
@@ -174,6 +190,8 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 		.thread = context->pid, .user = context->uid, .group = context->gid};
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests, &request->link);
+	if (fs->wait_max_ms)
+		set_deadline(request, fs->wait_max_ms, ETIMEDOUT);
 	/* on_interrupt may come from within. */
 	fuse_req_interrupt_func(fuse, on_interrupt, request);
 	return request;

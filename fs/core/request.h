@@ -66,6 +66,8 @@ struct node *request_follow(struct request *request, struct node *node);
 
 /* Let the caller wait no longer than that: on_withdraw runs then, and the answer is ETIMEDOUT. */
 void request_wait_at_most(struct request *request, uint64_t ms);
+/* No request waits beyond fs->wait_max_ms. Whether this one has reached that limit. */
+bool request_is_overdue(const struct request *request);
 
 /* The answer now depends on a change of that znode; NULL: no longer. request_submit calls this. */
 void request_awaits_change(struct request *request, const char *path);

@@ -1,5 +1,6 @@
 #include "fs/events/readers.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -41,8 +42,11 @@ static void waiting_free(struct waiting *waiting)
 	request_drop(request);
 }
 
+/* At the kernel's limit nothing has failed, and programs repeat a read that is interrupted. */
 static void on_withdraw(struct request *request, int error)
 {
+	if (error == ETIMEDOUT)
+		request_reply_error(request, EINTR);
 	waiting_free(request->data);
 }
 
@@ -61,8 +65,6 @@ void readers_read(struct readers *readers, struct request *request, const struct
 	request_hold(request);
 	request->data = waiting;
 	request->on_withdraw = on_withdraw;
-	if (request->fs->wait_max_ms)
-		request_wait_at_most(request, request->fs->wait_max_ms);
 }
 
 void readers_wake(struct readers *readers, bool wakes_poll)

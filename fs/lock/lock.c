@@ -47,7 +47,8 @@ static struct lock *find_awaited(const struct file *file, struct lock_owner owne
 	list_for_each (&file->locks, at) {
 		struct lock *lock = list_item(at, struct lock, link);
 
-		if (lock_is_owned_by(lock, owner) && !list_is_empty(&lock->callers))
+		if (lock_is_owned_by(lock, owner) &&
+		    (lock->parking || !list_is_empty(&lock->callers)))
 			return lock;
 	}
 	return NULL;
@@ -68,10 +69,29 @@ static void update_fence(struct handle *handle)
 	fence_set(handle, strongest ? contender_path(strongest).data : NULL);
 }
 
+/*
+ * The kernel's limit for a request has ended the wait for a lock. That keeps its place among the
+ * contenders for this long, so that its owner can ask again. It ends if its turn comes first.
+ */
+enum { PARKING_MS = 1000 };
+
+struct parking {
+	uv_timer_t timer;
+	struct lock *lock;
+};
+
+static void unpark(struct lock *lock)
+{
+	if (lock->parking)
+		uv_close((uv_handle_t *)&lock->parking->timer, loop_free_data);
+	lock->parking = NULL;
+}
+
 static void end(struct lock *lock)
 {
 	struct handle *handle = lock->handle;
 
+	unpark(lock);
 	list_remove(&lock->link);
 	update_fence(handle);
 	if (lock->contender)
@@ -88,21 +108,32 @@ struct caller {
 	struct request *request; /* unanswered */
 };
 
-/*
- * A wait for a lock lasts for as long as there is a server, unless the kernel ends a mount
- * whose requests take too long.
- */
+/* A wait for a lock lasts for as long as there is a server. */
 static void limit_wait(struct request *request)
 {
 	const struct fs *fs = request->fs;
-	uint64_t limit_ms = fs->wait_max_ms ? fs->wait_max_ms : UINT64_MAX;
-	uint64_t waited_ms = (uint64_t)(loop_now_ms(fs->loop) - request->begun_ms);
 
-	if (limit_ms != UINT64_MAX)
-		limit_ms = limit_ms > waited_ms ? limit_ms - waited_ms : 0;
-	if (!fs->session_live && !fs->options->hard && limit_ms > (uint64_t)fs->options->timeout_ms)
-		limit_ms = (uint64_t)fs->options->timeout_ms;
-	request_wait_at_most(request, limit_ms);
+	request_wait_at_most(request, fs->session_live || fs->options->hard
+					      ? UINT64_MAX
+					      : (uint64_t)fs->options->timeout_ms);
+}
+
+static void on_parked_too_long(uv_timer_t *timer)
+{
+	struct parking *parking = timer->data;
+
+	end(parking->lock);
+}
+
+static void park(struct lock *lock)
+{
+	struct parking *parking = lock->parking = mem_alloc(sizeof(*parking));
+
+	parking->lock = lock;
+	/* Both calls fail only for a closed handle or without a callback. */
+	(void)uv_timer_init(&lock->handle->file->fs->loop->uv, &parking->timer);
+	parking->timer.data = parking;
+	(void)uv_timer_start(&parking->timer, on_parked_too_long, PARKING_MS, 0);
 }
 
 static struct request *caller_end(struct caller *caller)
@@ -123,7 +154,11 @@ static void on_withdraw(struct request *request, int error)
 
 	(void)error; /* the request is answered with it */
 	caller_end(caller);
-	if (list_is_empty(&lock->callers) && lock->state == LOCK_CONTENDING)
+	if (!list_is_empty(&lock->callers) || lock->state != LOCK_CONTENDING)
+		return;
+	if (request_is_overdue(request))
+		park(lock);
+	else
 		end(lock);
 }
 
@@ -132,6 +167,7 @@ static void add_caller(struct lock *lock, struct request *request)
 	struct caller *caller = mem_alloc(sizeof(*caller));
 
 	*caller = (struct caller){.lock = lock, .request = request};
+	unpark(lock);
 	list_append(&lock->callers, &caller->link);
 	request->data = caller;
 	request->on_withdraw = on_withdraw;
@@ -546,15 +582,21 @@ static void ask(struct request *request, struct handle *handle, const struct loc
 {
 	struct lock *held = find_held(handle->file, call->owner);
 	struct lock *awaited = find_awaited(handle->file, call->owner);
+	bool is_same = awaited && awaited->may_wait && call->may_wait &&
+		       awaited->ranges.locked == ranges.locked &&
+		       awaited->ranges.exclusive == ranges.exclusive;
 
+	if (awaited && awaited->parking && !is_same) {
+		end(awaited);
+		awaited = NULL;
+	}
 	if (!awaited) {
 		if (held && call->owner.is_flock && call->type == LOCK_TYPE_EXCLUSIVE)
 			release(held, NULL, NULL);
 		take(request, handle, call, ranges);
 	} else if (!call->may_wait) {
 		request_reply_error(request, EWOULDBLOCK);
-	} else if (awaited->may_wait && awaited->ranges.locked == ranges.locked &&
-		   awaited->ranges.exclusive == ranges.exclusive) {
+	} else if (is_same) {
 		add_caller(awaited, request);
 	} else {
 		request_reply_error(request, EDEADLK); /* another thread asks for another lock */
@@ -643,6 +685,7 @@ void lock_free_all(struct fs *fs)
 		struct file *file = list_item(at, struct file, link);
 
 		list_for_each_safe (&file->locks, link) {
+			unpark(list_item(link, struct lock, link));
 			list_remove(link);
 			free(list_item(link, struct lock, link));
 		}

@@ -13,7 +13,7 @@ static void check_state(const struct lock *lock)
 		ASSERT(!lock->ranges.exclusive || contender_is_exclusive(lock->contender));
 	}
 	if (lock->state == LOCK_CONTENDING)
-		ASSERT(!list_is_empty(&lock->callers));
+		ASSERT(list_is_empty(&lock->callers) == (lock->parking != NULL));
 	if (lock->state == LOCK_HELD)
 		ASSERT(!lock->handle->released);
 	if (lock->state >= LOCK_HELD) {

@@ -31,6 +31,7 @@ struct lock {
 	pid_t opener;    /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
 	struct list callers;         /* who waits for it: threads, and heirs of the descriptor */
+	struct parking *parking;     /* set while it contends without a caller */
 };
 
 /* Whether the lock is held, and not lost. */

@@ -66,14 +66,36 @@ static int open_slot(const struct run_options *options, const struct target *tar
 	return fd;
 }
 
+static bool has_server(int fd)
+{
+	char connection[TARGET_CONNECTION_SIZE] = "";
+
+	return fgetxattr(fd, "user.zk.connection", connection, sizeof(connection) - 1) > 0 &&
+	       strcmp(connection, "none") != 0 && strcmp(connection, "stale") != 0;
+}
+
+/* The kernel's limit for a request can end a wait. The mount keeps its place for the next call. */
+static int flock_patiently(int fd, int operation)
+{
+	while (flock(fd, operation) < 0) {
+		int error = errno;
+
+		if (error != ETIMEDOUT || (operation & LOCK_NB) || !has_server(fd))
+			return error;
+	}
+	return 0;
+}
+
 /* Returns fd, or a negative errno. The last holder may have removed the file. */
 static int lock_slot(int fd, int operation)
 {
-	if (flock(fd, operation) == 0)
+	int error = flock_patiently(fd, operation);
+
+	if (!error)
 		return fd;
-	if (errno == ENOENT || errno == EINTR)
+	if (error == ENOENT || error == EINTR)
 		return -ESTALE;
-	return errno == EWOULDBLOCK ? -EBUSY : -errno;
+	return error == EWOULDBLOCK ? -EBUSY : -error;
 }
 
 /* The first result ends the race. */
