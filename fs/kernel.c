@@ -113,7 +113,7 @@ static_assert(sizeof(struct init_reply) ==
 
 enum { INIT_HAS_FLAGS2 = 1 << 30, INIT_FLAGS2_REQUEST_TIMEOUT = 1 << 10 };
 
-/* libfuse sends PARALLEL_DIROPS only from 3.17 on, and a timeout from 3.18 on. They are added here. */
+/* libfuse has PARALLEL_DIROPS only from 3.17 on, and timeouts from 3.18. Both are added here. */
 static bool answer_init(const struct fs *fs, const struct fuse_buf *request)
 {
 	struct init_reply reply = {0};

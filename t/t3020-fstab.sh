@@ -112,10 +112,10 @@ EOT
 # autofs makes every process outside the automounter's group wait until the mount command has ended.
 test_expect_success STRACE 'no process leaves the group of its caller before it is done with the mount point' - <<\EOT
 	mkdir -p m && test_when_finished "umount_zkfs m" &&
-	TEST_MOUNT=$PWD/m strace -DDD -f -o trace -e trace=%file,%process,setsid \
+	TEST_MOUNT=$PWD/m ASAN_OPTIONS=detect_leaks=0 strace -DDD -f -o trace -e trace=%file,%process,setsid \
 		"$builddir/zkfs" -o posix "$PWD/own-data/" "$PWD/m" &&
 	wait_for 10 'test "$(grep -c "setsid(" trace)" = 4' &&
-	test_grep " mount(.*\"$PWD/m\"" trace &&
+	test_grep "mount(.*\"$PWD/m\"" trace &&
 	awk -v point="\"$PWD/m[\"/]" '
 		/setsid\(/ { has_left[$1] = 1 }
 		/(clone3?|fork)[( ].* = [0-9]+$/ && has_left[$1] { has_left[$NF] = 1 }

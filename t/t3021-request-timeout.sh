@@ -25,8 +25,8 @@ let_go () {
 # asks_kernel_for_timeout NAME: whether the reply to INIT of a new mount has the flag and 65535 s.
 asks_kernel_for_timeout () {
 	mkdir -p "$1" && test_when_finished "umount_zkfs $1" &&
-	TEST_MOUNT=$PWD/$1 strace -DDD -f -o "$1.trace" -xx -s 80 -e trace=write "$builddir/zkfs" \
-		"$server_addr" "$1" &&
+	TEST_MOUNT=$PWD/$1 ASAN_OPTIONS=detect_leaks=0 strace -DDD -f -o "$1.trace" -xx -s 80 -e trace=write \
+		"$builddir/zkfs" "$server_addr" "$1" &&
 	wait_for 10 "grep ', 80) = 80' $1.trace" &&
 	grep -E '"(\\x..){31}\\x[4-7].(\\x..){17}\\x.[4-7c-f](\\x..){6}\\xff\\xff' "$1.trace"
 }

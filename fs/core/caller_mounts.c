@@ -47,7 +47,7 @@ static void read_own(struct caller_mounts *mounts, dev_t device)
 	mount_table_release(&table);
 }
 
-/* A mount belongs to one namespace, so a thread whose root is on our root's mount has our mounts. */
+/* A mount belongs to one namespace, so a thread whose root is on the same one has our mounts. */
 static bool has_only_whole_mounts(struct caller_mounts *mounts, dev_t device, pid_t thread)
 {
 	struct pollfd change = {.fd = mounts->own_fd, .events = POLLPRI};

@@ -109,7 +109,7 @@ static int follow_link(struct walk *walk)
 		return -ELOOP;
 	if ((size_t)size + strlen(walk->rest) >= sizeof(path))
 		return -ENAMETOOLONG;
-	/* The kernel must agree to follow the link: the mount may refuse it, or have nosymfollow. */
+	/* The kernel must agree to follow it: the mount may refuse that, or have nosymfollow. */
 	if (fstatat(target->dir_fd, target->name, &(struct stat){0}, 0) < 0 &&
 	    (errno == ELOOP || errno == EACCES))
 		return -errno;
