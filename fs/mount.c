@@ -601,6 +601,7 @@ static void release(struct mount *mount)
 	files_free(fs->files);
 	predecessors_release(&fs->predecessors);
 	identity_release(&fs->identity);
+	caller_mounts_release(&fs->confinement.mounts);
 	dir_free_all(fs);
 	virtual_free(fs->virtual);
 	if (fs->fuse)

@@ -78,7 +78,7 @@ core/
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
 	attr_store birth call credentials
 	node_bare node_age place node_znode operands options predecessor retry signals trace
-	request pause znode_live
+	request pause caller_mounts confine znode_live
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
 	inject_move change_raise new_calls reach notifier prefetch turn inject change_one_shot

@@ -58,6 +58,31 @@ test_expect_success 'remount switches between rw and ro, but not while a file is
 	refused 32 "not a zkfs mount" ./mount.zkfs - server -o remount,ro
 EOT
 
+test_expect_success 'a remount with another setting that it cannot change fails, and changes nothing' - <<\EOT
+	echo digest:one:word >logins && echo digest:one:other >other-logins &&
+	mount_for_now m timeout=5,hard,authfile=logins,cache=1m &&
+	for option in timeout=6 soft ephemeral uid=5 links=any acl=world:anyone:cdrwa cache=2m debug \
+		authfile=other-logins auth=digest:one:other principal=zk/host allow_root
+	do
+		refused 32 "option '${option%%=*}' differs" ./mount.zkfs - m -o "remount,ro,$option" || return 1
+	done &&
+	test -w m/f &&
+	remount m ro,timeout=5.0,hard,async,uid=root,links=inside,cache=1024k,auth=digest:one:word,_netdev &&
+	! test -w m/f &&
+	remount m rw && test -w m/f
+EOT
+
+test_expect_success 'a remount compares ACLs, and accepts what the kernel lists for allow_root' - <<\EOT
+	mount_for_now m allow_root,acl=world:anyone:cdrw &&
+	refused 32 "option 'acl' differs" ./mount.zkfs - m -o remount,acl=world:anyone:cdra &&
+	remount m noexec,acl=world:anyone:cdrw && flags_of m | grep noexec
+EOT
+
+test_expect_success 'other users cannot test guesses of a password' - <<\EOT
+	test_fails_with "not permitted" setpriv --reuid=65534 --regid=65534 --clear-groups \
+		"$PYTHON" -c 'import fcntl; fcntl.ioctl(0, 0x40287ae2, b"auth".ljust(40, b"\0"))' <r/.zkfs/status
+EOT
+
 test_expect_success 'ro holds at a mount point without the flag, and other users cannot lift it' - <<\EOT
 	mkdir bound && mount --bind r bound && test_when_finished "umount bound" &&
 	mount -i -o remount,bind,rw bound &&
@@ -71,6 +96,35 @@ test_expect_success 'with noinotify, too, ro can be lifted' - <<\EOT
 	! test -w quiet/f &&
 	remount quiet rw &&
 	echo five >quiet/f
+EOT
+
+test_expect_success 'auth= logs in, and no process of the mount shows its password' - <<\EOT
+	mkdir -p m && test_when_finished "umount_zkfs m" &&
+	TEST_MOUNT=$PWD/m ./mount.zkfs -s "$server_addr" m -o auth=digest:one:Pa55word,acl=auth::cdrwa \
+		-o auth=digest:two:Pa55,Pa55word &&
+	echo value >m/secret && sync w && test_fails_with denied cat w/secret &&
+	for pid in $(mount_pids m); do tr '\0' ' ' <"/proc/$pid/cmdline" && echo; done >commands &&
+	test_equal 3 "$(grep -c auth= commands)" && ! grep Pa55 commands &&
+	mount_for_now one auth=digest:one:Pa55word && cat one/secret &&
+	! grep -a Pa55 "/proc/$(mount_pid one)/cmdline"
+EOT
+
+# autofs makes every process outside the automounter's group wait until the mount command has ended.
+test_expect_success STRACE 'no process leaves the group of its caller before it is done with the mount point' - <<\EOT
+	mkdir -p m && test_when_finished "umount_zkfs m" &&
+	TEST_MOUNT=$PWD/m ASAN_OPTIONS=detect_leaks=0 strace -DDD -f -o trace -e trace=%file,%process,setsid \
+		"$builddir/zkfs" "$PWD/own-data/" "$PWD/m" &&
+	wait_for 10 'test "$(grep -c "setsid(" trace)" = 4' &&
+	test_grep "mount(.*\"$PWD/m\"" trace &&
+	awk -v point="\"$PWD/m[\"/]" '
+		/setsid\(/ { has_left[$1] = 1 }
+		/(clone3?|fork)[( ].* = [0-9]+$/ && has_left[$1] { has_left[$NF] = 1 }
+		has_left[$1] && $0 ~ point && !/execve/' trace >late &&
+	test_cmp /dev/null late &&
+	for pid in $(mount_pids m)
+	do
+		grep -q strace "/proc/$pid/comm" || test_equal "$pid" $(ps -o sid= -p "$pid") || return 1
+	done
 EOT
 
 test_expect_success 'allow_root shuts other users out' - <<\EOT

@@ -149,7 +149,7 @@ test_expect_success 'fchmod does not break a compare-and-set' - <<\EOT
 EOT
 
 test_expect_success 'mv keeps the attributes of a file and of a whole tree' - <<\EOT
-	make_sample a/tree && (umask 027 && echo new >a/tree/etc/undated) &&
+	make_sample a/tree && (umask 027 && echo new >a/tree/etc/undated) && chown -hR 5 a/tree/* a/tree &&
 	describe a/tree >expected &&
 	mv a/tree a/moved && sync b &&
 	describe b/moved >actual &&

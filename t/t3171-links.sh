@@ -109,6 +109,12 @@ test_expect_success '.zkfs/local leads to the directory of this host' - <<\EOT
 	test_fails_with 'not permitted' rm a/.zkfs/local
 EOT
 
+test_expect_success 'a link that leaves the mount can be read, but not followed' - <<\EOT
+	echo local >beside && ln -s "$PWD/beside" a/out && ln -s "$PWD/b/f" a/in && sync b &&
+	test_equal "$PWD/beside text" "$(readlink b/out) $(cat b/in)" &&
+	test_fails_with 'Permission denied' cat b/out
+EOT
+
 test_expect_success 'with nosymfollow a link can be read, but not followed' - <<\EOT
 	mount_for_now strict nosymfollow &&
 	test_equal f "$(readlink strict/link)" &&
@@ -121,7 +127,7 @@ as_admin () {
 }
 
 test_expect_success 'zkcli setAcl -R protects a tree, and keeps its links, modes, owners and times' - <<\EOT
-	make_sample a/protected && describe a/protected >expected &&
+	make_sample a/protected && chgrp -hR 5 a/protected && describe a/protected >expected &&
 	as_admin 'setAcl -R /protected auth::cdrwa' &&
 	test_fails_with NoAuthError zk set /protected/dangling elsewhere &&
 	mount_for_now admin auth=digest:admin:word &&

@@ -61,7 +61,7 @@ test_expect_success 'a link is mounted once it has become a directory' - <<\EOT
 EOT
 
 test_expect_success 'a lock on a link does not make it a directory' - <<\EOT
-	ln -s v1 all/app/locked && zk create /app/locked/0__lock__0000000000 &&
+	ln -s v1 all/app/locked && zk create /app/locked/$(printf %032d 0)__lock__0000000000 &&
 	is_refused rw /app/locked 'is a symbolic link'
 EOT
 

@@ -7,6 +7,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fs/core/ahead.h"
+#include "fs/core/confine.h"
 #include "fs/core/identity.h"
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
@@ -90,6 +91,7 @@ struct fs {
 	struct client *client; /* src/client: the session, run over the loop */
 	struct znode_cache znodes;
 	struct ahead ahead;
+	struct confinement confinement;
 	struct incidents incidents;
 	struct node_table nodes;
 	struct predecessors predecessors;

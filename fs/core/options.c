@@ -18,6 +18,7 @@
 #include "src/base/mistyped.h"
 #include "src/base/needs.h"
 #include "src/base/number.h"
+#include "src/base/siphash.h"
 #include "src/base/text.h"
 #include "src/base/workdir.h"
 #include "src/client/auth_file.h"
@@ -69,6 +70,7 @@ static const char usage[] =
 	"  exec, noexec           allow programs to run (default), or refuse them\n"
 	"  symfollow, nosymfollow\n"
 	"                         follow symbolic links (default), or refuse to\n"
+	"  links=inside|any       follow only links within the mount (default), or all\n"
 	"  allow_other            let all users use the mount (default for root)\n"
 	"  allow_root             let only the mounting user and root use it\n"
 	"  public                 open a private server's port to all local users\n"
@@ -416,6 +418,14 @@ static bool set_link(struct fs_options *options, const char *value)
 	return options->link_copies;
 }
 
+static bool set_links(struct fs_options *options, const char *value)
+{
+	if (!value || (strcmp(value, "inside") != 0 && strcmp(value, "any") != 0))
+		return false;
+	options->follows_any_link = strcmp(value, "any") == 0;
+	return true;
+}
+
 static bool add_auth(struct fs_options *options, const char *text)
 {
 	const char *colon = text ? strchr(text, ':') : NULL;
@@ -456,37 +466,56 @@ static bool has_authfile(struct fs_options *options, const char *value)
 	return value && *value;
 }
 
+/* The member of struct fs_options that an option sets. A string has the size 0. */
+struct field {
+	size_t offset;
+	size_t size;
+};
+
+#define VALUE(member)                                                                              \
+	{                                                                                          \
+		offsetof(struct fs_options, member), sizeof((struct fs_options){}.member)          \
+	}
+#define STRING(member)                                                                             \
+	{                                                                                          \
+		offsetof(struct fs_options, member), 0                                             \
+	}
+
 static const struct mount_option {
 	const char *name;
 	const char *form; /* for the message about a wrong value */
 	bool (*set)(struct fs_options *options, const char *value);
+	struct field field;
 } mount_options[] = {
-	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout},
-	{"commit", "commit=SECONDS, e.g. commit=5", set_commit},
-	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale},
-	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl},
-	{"uid", "uid=NUMBER or uid=NAME of a user on this machine", set_uid},
-	{"gid", "gid=NUMBER or gid=NAME of a group on this machine", set_gid},
-	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode},
-	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode},
-	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer},
-	{"cache", "cache=SIZE in bytes, or with k, m or g; from 16k to 1024g", set_cache},
+	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout, VALUE(timeout_ms)},
+	{"commit", "commit=SECONDS, e.g. commit=5", set_commit, VALUE(commit_ms)},
+	{"stale", "stale or stale=SECONDS, e.g. stale=3600", set_stale, VALUE(stale_ms)},
+	{"acl", "acl=SCHEME:ID:PERMS, e.g. acl=world:anyone:cdrwa", set_acl, STRING(acl)},
+	{"uid", "uid=NUMBER or uid=NAME of a user on this machine", set_uid, VALUE(uid)},
+	{"gid", "gid=NUMBER or gid=NAME of a group on this machine", set_gid, VALUE(gid)},
+	{"fmode", "fmode=OCTAL, e.g. fmode=0644", set_file_mode, VALUE(file_mode)},
+	{"dmode", "dmode=OCTAL, e.g. dmode=0755", set_dir_mode, VALUE(dir_mode)},
+	{"jute.maxbuffer", "jute.maxbuffer=BYTES, 1024 or more", set_jute_maxbuffer,
+	 VALUE(jute_maxbuffer)},
+	{"cache", "cache=SIZE in bytes, or with k, m or g; from 16k to 1024g", set_cache,
+	 VALUE(cache_size)},
 	{"history.retain", "history.retain=0, or a number with ms, s, m, h or d",
-	 set_history_retain},
-	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch},
-	{"link", "link=copy", set_link},
-	{"loglevel", "loglevel=error, warn, info or debug", set_log_level},
-	{"debug", "debug, without a value", set_debug},
-	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire},
-	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth},
+	 set_history_retain, STRING(history_retain)},
+	{"watch", "watch=auto, watch=tree or watch=nodes", set_watch, VALUE(watch)},
+	{"link", "link=copy", set_link, VALUE(link_copies)},
+	{"links", "links=inside or links=any", set_links, VALUE(follows_any_link)},
+	{"loglevel", "loglevel=error, warn, info or debug", set_log_level, VALUE(log_level)},
+	{"debug", "debug, without a value", set_debug, VALUE(log_level)},
+	{"onexpire", "onexpire=recover or onexpire=fail", set_onexpire, VALUE(fails_on_expire)},
+	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth, VALUE(auths)},
 	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",
-	 has_authfile},
-	{"ca", "ca=FILE, the trusted CA certificates", set_ca},
-	{"cert", "cert=FILE, the client certificate", set_cert},
-	{"key", "key=FILE, the private key of cert", set_key},
-	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas},
+	 has_authfile, VALUE(auths)},
+	{"ca", "ca=FILE, the trusted CA certificates", set_ca, STRING(ca)},
+	{"cert", "cert=FILE, the client certificate", set_cert, STRING(cert)},
+	{"key", "key=FILE, the private key of cert", set_key, STRING(key)},
+	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas, STRING(jaas)},
 	{"principal", "principal=SERVICE/HOST, the Kerberos principal of the servers",
-	 set_principal},
+	 set_principal, STRING(principal)},
 };
 
 /* Options without a value, and the bool that each sets. */
@@ -544,6 +573,48 @@ static const struct flag_option *find_flag(const char *name)
 	return NULL;
 }
 
+static void append_field(const struct fs_options *options, struct field field, struct buf *value)
+{
+	const void *member = (const char *)options + field.offset;
+	const char *string = field.size == 0 ? *(char *const *)member : NULL;
+
+	if (member == &options->auths) {
+		for (size_t i = 0; i < options->auth_count; i++)
+			buf_append(value, options->auths[i], strlen(options->auths[i]) + 1);
+	} else if (member == &options->has_allow_other) {
+		/* The kernel lists it also if it was not given, and for allow_root. */
+		buf_append(value, &(bool){options->allow_other || options->allow_root},
+			   sizeof(bool));
+	} else if (member != &options->acl || options->has_acl) {
+		buf_append(value, string ? string : member, string ? strlen(string) : field.size);
+	}
+}
+
+uint64_t fs_options_hash(const struct fs_options *options, const char *name)
+{
+	const struct mount_option *option = find_option(name);
+	const struct flag_option *flag = find_flag(name);
+	struct buf value;
+	uint64_t hash;
+
+	if (!option && !flag)
+		return 0;
+	buf_init(&value, SIZE_MAX); /* the options bound it */
+	append_field(options, option ? option->field : (struct field){flag->offset, sizeof(bool)},
+		     &value);
+	buf_append(&value, "", 1);
+	hash = siphash((const uint64_t[2]){0}, value.data, value.size);
+	buf_release(&value);
+	return hash;
+}
+
+static void note_given(struct fs_options *options, const char *name)
+{
+	options->given =
+		mem_realloc(options->given, (options->given_count + 1) * sizeof(*options->given));
+	options->given[options->given_count++] = name;
+}
+
 /* Where an option stands in its list. */
 struct list_place {
 	bool follows_login; /* so it may be the rest of a password that has a comma */
@@ -591,6 +662,8 @@ static int apply_option(struct fs_options *options, const char *text,
 		*value++ = '\0';
 	option = find_option(name);
 	flag = find_flag(name);
+	if (option || flag)
+		note_given(options, option ? option->name : flag->name);
 	if (flag && value)
 		status = refuse_value(name, value, NULL, place, ret_error);
 	else if (flag)
@@ -605,7 +678,16 @@ static int apply_option(struct fs_options *options, const char *text,
 	return status;
 }
 
-static int apply_option_list(struct fs_options *options, const char *list, bool sloppy,
+/* Every local user can read a command line. With mount -s, any later option may be its password. */
+static void hide_login(char *argument, const char *text, const struct list_place *place)
+{
+	size_t kept_size = text_begins_with(text, "auth=") ? strlen("auth=") : 0;
+
+	if (kept_size || (place->follows_login && place->is_sloppy))
+		memset(argument + kept_size, '*', strlen(text) - kept_size);
+}
+
+static int apply_option_list(struct fs_options *options, char *list, bool sloppy,
 			     struct error *ret_error)
 {
 	struct list_place place = {.is_sloppy = sloppy};
@@ -629,6 +711,7 @@ static int apply_option_list(struct fs_options *options, const char *list, bool 
 				rest = (char *)end + 1;
 			}
 		}
+		hide_login(list + (text - copy), text, &place);
 		if (*text)
 			status = apply_option(options, text, &place, ret_error);
 		place.follows_login |= text_begins_with(text, "auth=");
@@ -732,7 +815,7 @@ int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *re
 		{0},
 	};
 	bool helper = is_mount_helper(argv[0]);
-	const char *lists[64];
+	char *lists[64];
 	size_t list_count = 0;
 	bool sloppy = false;
 	int status = FS_EXIT_OK;
@@ -777,6 +860,7 @@ void fs_options_release(struct fs_options *options)
 	for (size_t i = 0; i < options->auth_count; i++)
 		free(options->auths[i]);
 	free(options->auths);
+	free(options->given);
 	free(options->source);
 	free(options->dir);
 	free(options->acl);
