@@ -104,7 +104,7 @@ test_expect_success FUSE 'a mount shows it neither in .zkfs/at nor in .zkfs/sinc
 test_expect_success FUSE 'a file with an ACL that is renamed over the path guards it too' '
 	mount_zkfs b auth=digest:alice:secret,acl=auth::cdrwa &&
 	publish /g && sync b &&
-	sed -i s/SECRET/other/ b/g &&
+	echo other >b/g.new && mv b/g.new b/g &&
 	test_fails_with "nsufficient permission" cli get /g &&
 	is_guarded /g
 '

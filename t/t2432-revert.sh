@@ -151,7 +151,7 @@ test_expect_success FUSE 'files that were removed on a mount get their modes, ow
 	mkdir -p mnt/etc/dir &&
 	echo text >mnt/etc/dir/file &&
 	ln -s dir/file mnt/etc/link &&
-	chmod 640 mnt/etc/dir/file &&
+	chmod 640 mnt/etc/dir/file && chmod 750 mnt/etc/dir mnt/etc &&
 	touch -h -d 2020-01-01 mnt/etc/dir/file mnt/etc/link mnt/etc/dir mnt/etc &&
 	find mnt/etc -printf "%p %y %m %U %G %T@ %l\n" | sort >expected &&
 	moment=$(now) &&

@@ -5,8 +5,6 @@ test_description='attributes are stored only where they differ, and ordinary wor
 test_on_both_servers
 test_skip_file_without FUSE,ROOT,KAZOO,XATTR
 
-prereq_EMACS () { needs_program emacs; }
-
 umask 022
 export HOME="$PWD"
 echo digest:owner:word >login
@@ -46,10 +44,10 @@ application () {
 work () {
 	echo new >echoed && echo again >echoed && mkdir made && cp "$HOME/local/f" copied &&
 	cp -r "$HOME/local" tree && sed -i s/old/new/ sed && sed -i.bak s/old/new/ backed && vi vim &&
-	emacs -Q --batch emacs --eval '(progn (insert "new ") (save-buffer))' </dev/null &&
+	{ ! command -v emacs || emacs -Q --batch emacs --eval '(progn (insert "x") (save-buffer))'; } &&
 	mv moved renamed && mv dir elsewhere && echo new >draft && mv draft replaced &&
 	touch -d 2020-01-01 . made && touch echoed &&
-	test_equal 'again new new new new old new' "$(echo $(cat echoed sed backed vim emacs replaced))"
+	test_equal againnewnewnewnew "$(cat echoed sed backed vim replaced | tr -d ' \n')"
 }
 
 test_expect_success 'a mount without options, and one with a login' - <<\EOT
@@ -60,7 +58,7 @@ for row in a:022:world:anyone:cdrwa a:002:world:anyone:cdrwa a:022:world:anyone:
 	own:002:world:anyone:cdrwa own:022:auth::cdrwa own:022:auth::cdrw,digest:app:aGFzaA==:cdrwa
 do
 	mount=${row%%:*} acl=${row#*:*:} mask=${row#*:} mask=${mask%%:*}
-	test_expect_success VIM,EMACS "$mount, umask $mask, $acl: ordinary work stores nothing" - <<-\EOT
+	test_expect_success VIM "$mount, umask $mask, $acl: ordinary work stores nothing" - <<-\EOT
 		top=app$((app_count += 1)) && application /$top $acl &&
 		case $acl in
 		*app:*) (cd own/$top && echo new >f && mkdir d && sed -i s/old/new/ sed && vi -n vim) ;;
@@ -83,7 +81,7 @@ test_expect_success 'a mode, an owner, a link and the time of a file are stored'
 	test_equal 775 "$(stat -c %a a/chosen/later)"
 EOT
 
-test_expect_success 'fmode and dmode apply to new files unless they permit more than the umask' - <<\EOT
+test_expect_success 'fmode and dmode apply to new files unless they let more users read or write' - <<\EOT
 	mkdir a/given && mount_for_now strict fmode=0600,dmode=0700 && mount_for_now loose fmode=0666 &&
 	echo 1 >strict/given/usual && (umask 077 && echo 1 >strict/given/private) &&
 	echo 1 >loose/given/loose && sync a &&

@@ -39,7 +39,8 @@ queue () {
 }
 
 test_expect_success 'a chmod and a real child of a contended file are still raised' - <<\EOT
-	mkdir other/d && echo x | tee other/d/seen other/d/unseen && queue /d/seen 2 &&
+	mkdir other/d && echo x | tee other/d/seen other/d/unseen && chmod 664 other/d/unseen &&
+	queue /d/seen 2 &&
 	mount_for_now m $options && cat m/d/seen && watch out -e attrib -e create m/d &&
 	sync m && queue /d/unseen 2 && sync m &&
 	chmod 755 other/d/seen other/d/unseen &&

@@ -410,7 +410,7 @@ test_expect_success 'under a lock, the largest value that write accepts is commi
 	        assert error.errno == errno.EFBIG, error
 	    os.fsync(file)
 	    return zk.exists("/large").dataLength
-	file = os.open("m1/large", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+	file = os.open("m1/large", os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
 	fcntl.flock(file, fcntl.LOCK_EX)
 	os.write(file, bytes(1048000))
 	locked = fill(file)

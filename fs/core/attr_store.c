@@ -312,7 +312,9 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 				      ? ATTRS_MTIME
 				      : ATTRS_MTIME & ~before.has;
 	store->is_dispensable =
-		!store->change.clears_setuid && is_dispensable(&before, &shown, &change);
+		(store->change.ends_edit && !before.has && attrs_are_private(&shown) &&
+		 (change.mode & S_IROTH)) ||
+		(!store->change.clears_setuid && is_dispensable(&before, &shown, &change));
 	store->attrs = attrs_after(&before, &change, node_type(node), store->fs->options);
 	if (store->change.clears_setuid)
 		store->attrs.mode = attrs_without_setuid(store->attrs.mode);

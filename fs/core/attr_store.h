@@ -22,7 +22,8 @@ struct attr_change {
 	bool follows_mv;      /* the notice must leave the trace of the rename marker intact */
 	int32_t aversion;     /* with follows_mv: at the mv. A later change of attributes wins */
 	bool distrusts_cache; /* only the server can tell that there is nothing to change */
-	uid_t owner; /* unless 0, the change fails with EPERM if the znode has another owner */
+	uid_t owner;    /* unless 0, the change fails with EPERM if the znode has another owner */
+	bool ends_edit; /* install(1) sets the mode of a successor, whose ACL may forbid that */
 	bool clears_setuid; /* in the mode that results */
 	/*
 	 * A write follows at once. The caller has stamped the mtime, and its event is the notice.

@@ -191,7 +191,7 @@ int birth_in_dir(struct birth *birth, const struct znode *dir, struct bytes path
 	take_attrs(
 		birth, &wanted,
 		is_from_umask(&wanted, birth->asked_mode, caller->umask) &&
-			!(shown & ~wanted.mode) &&
+			!(shown & ~wanted.mode & 0666) &&
 			(shown == attrs_usual_mode(wanted.type) || !(dir->attrs.has & ATTRS_MODE)));
 	birth->is_inside |= privacy_is_inside(birth->fs, path);
 	compose(birth, &birth->acls);

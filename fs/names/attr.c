@@ -320,6 +320,17 @@ static bool data_refuses(struct request *request, struct node *node, const struc
 	       !file_is_written_by(node, &request->caller);
 }
 
+/* Callers in other PID namespaces are told apart by their user alone: see fs/names/edit.h. */
+static bool is_own_successor(const struct node *node, const struct viewer *caller)
+{
+	const struct creator *creator = &node->creator;
+
+	if (creator->caller.thread == 0 && caller->thread == 0)
+		return creator->is_successor && creator->czxid == node->czxid &&
+		       creator->caller.user == caller->user;
+	return creator->is_successor && node_is_created_by(node, caller);
+}
+
 /*
  * An editor sets the mode that it has found, and `cp -r` completes the mode that the umask 002
  * gives a directory. Nobody has chosen those modes, so they must not mark or narrow the ACL.
@@ -332,7 +343,7 @@ static bool is_unchosen_mode(struct request *request, struct node *node, mode_t 
 		return mode == 0775 && !node->attrs.has && node_is_created_by(node, caller);
 	if (mode == attrs_usual_mode(ATTRS_FILE) || mode != shown_to_caller(request, node).mode)
 		return false;
-	return (node->creator.is_successor && node_is_created_by(node, caller)) ||
+	return is_own_successor(node, caller) ||
 	       (!node->attrs.has && file_is_written_by(node, caller));
 }
 
@@ -342,6 +353,10 @@ static void change_attrs(struct request *request, struct node *node, const struc
 
 	query->change.attrs = *change;
 	query->change.distrusts_cache = change->has & ATTRS_MODE;
+	if (change->has == ATTRS_MODE) {
+		query->change.ends_edit = is_own_successor(node, &request->caller);
+		node->creator.is_successor = false;
+	}
 	/* The kernel has checked the last owner that it got, even if that was invalidated. */
 	if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
 		query->change.owner = request->caller.user;

@@ -183,7 +183,8 @@ static void judge_kept(const struct revert *revert, struct revert_znode *znode)
 		revert_is_private(&znode->then) && revert_mode_exposes(&znode->now, &znode->then);
 	if (then->stat.czxid == now->stat.czxid)
 		return;
-	znode->is_left = (revert_attrs_of(&znode->now).has & ATTRS_TYPE) &&
+	znode->is_left = ((revert_attrs_of(&znode->now).has & ATTRS_TYPE) ||
+			  (now->stat.data_length > 0 && now->stat.num_children == 0)) &&
 			 revert_type_of(&znode->now) != ATTRS_DIR &&
 			 revert_type_of(&znode->then) == ATTRS_DIR;
 	if (znode->is_left)

@@ -68,6 +68,11 @@ size_t zk_client_frame_size_max(const struct zk_client *client)
 	return 4096;
 }
 
+zk_features_t zk_client_features(const struct zk_client *client)
+{
+	return 0;
+}
+
 session_id_t zk_client_session_id(const struct zk_client *client)
 {
 	return 1;
@@ -299,6 +304,7 @@ struct handle *created(int flags)
 
 	world.node.czxid = 0;
 	file->unborn = true;
+	birth_init(&file->birth, &world.fs);
 	handle->origin = HANDLE_CREATES;
 	file->dir = &world.dir;
 	node_hold(&world.dir);

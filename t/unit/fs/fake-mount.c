@@ -135,6 +135,11 @@ size_t zk_client_frame_size_max(const struct zk_client *client)
 	return 1 << 20;
 }
 
+zk_features_t zk_client_features(const struct zk_client *client)
+{
+	return 0;
+}
+
 session_id_t zk_client_session_id(const struct zk_client *client)
 {
 	return 1;

@@ -273,7 +273,7 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 	return 0;
 }
 
-/* The ACLs are left out: each is known at once, and has no attributes. */
+/* The ACLs are left out: each is known at once, is open, and has no attributes. */
 void znode_acl_ask(struct fs *of, struct znode *znode)
 {
 }
@@ -281,6 +281,7 @@ void znode_acl_ask(struct fs *of, struct znode *znode)
 void znode_acl_check(struct znode *znode)
 {
 	znode->acl.is_known = true;
+	znode->acl.list = zk_acls_open();
 	znode->attrs_czxid = znode->stat.czxid;
 }
 

@@ -719,6 +719,7 @@ static void a_first_child_right_behind_a_lookup_is_raised(void **state)
 	struct node *node = node_get(fs, NODE_DIR, bytes_of_text("/d/old"), NULL,
 				     fake_znodes_stat("/d/old").czxid);
 
+	znode_disarm(fs, bytes_of_text("/d/old"), ZNODE_CHILD_WATCH);
 	node->znode->stat = fake_znodes_stat("/d/old");
 	fs->znodes.on_seen(fs, node->znode, ZNODE_STAT);
 	node->lookup_count = 1;

@@ -9,6 +9,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
 #include "fs/names/gone.h"
 #include "fs/names/mv_copy.h"
@@ -79,9 +80,22 @@ void file_settle(struct node *node, file_then_fn then, void *data)
 	then(data, 0);
 }
 
-void file_after_released(struct fs *of, file_then_fn then, void *data)
+void file_before_change(struct fs *of, const struct viewer *caller, const struct node *node,
+			file_then_fn then, void *data)
 {
 	then(data, 0);
+}
+
+void temporary_pause(struct fs *of, const struct node *node)
+{
+}
+
+void temporary_renamed(struct fs *of, struct node *node)
+{
+}
+
+void temporary_resume(struct fs *of, const struct node *node)
+{
 }
 
 void namespace_unlinked(struct fs *of, struct node *node)

@@ -168,6 +168,13 @@ static void a_reply_that_does_not_decode_is_an_error(void **state)
 	assert_int_not_equal(answer.code, ZK_OK);
 }
 
+/* The mount has created an open znode. */
+static void created(struct bytes path, struct bytes data, const struct zk_stat *stat)
+{
+	znode_created(&fs, path, data, stat);
+	znode_peek(&fs, path)->readable = true; /* as by znode_acl_set */
+}
+
 static void own_create_is_known_and_its_parent_is_not(void **state)
 {
 	struct zk_stat stat = stat_of(5, 4, 0);
@@ -175,7 +182,7 @@ static void own_create_is_known_and_its_parent_is_not(void **state)
 
 	ask(&answer, "/", ZNODE_CHILDREN);
 	reply_children("/", "", 0);
-	znode_created(&fs, bytes_of_text("/a"), bytes_of_text("mine"), &stat);
+	created(bytes_of_text("/a"), bytes_of_text("mine"), &stat);
 	assert_string_equal(get("/a", ZNODE_DATA | ZNODE_CHILDREN).text, "mine");
 	ask(&answer, "/", ZNODE_CHILDREN);
 	reply_children("/", "a", 0);
@@ -277,8 +284,7 @@ static void memory_is_bounded_and_the_latest_stays(void **state)
 		memset(&answer, 0, sizeof(answer));
 		ask(&answer, path, ZNODE_STAT);
 		reply_children(path, "", (int32_t)size);
-		znode_created(
-			&fs, bytes_of_text(path), bytes_of(data, size),
+		created(bytes_of_text(path), bytes_of(data, size),
 			&(struct zk_stat){.czxid = 1, .pzxid = 1, .data_length = (int32_t)size});
 		assert_false(znode_cache_shrink(&fs));
 		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
@@ -295,7 +301,7 @@ static void create_many(const char *prefix, int count, struct bytes data)
 
 	for (int i = 0; i < count; i++) {
 		snprintf(path, sizeof(path), "%s%d", prefix, i);
-		znode_created(&fs, bytes_of_text(path), data, &stat);
+		created(bytes_of_text(path), data, &stat);
 		assert_false(znode_cache_shrink(&fs));
 		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
 	}
@@ -350,7 +356,7 @@ static void with_emptydir_only_what_was_made_here_is_an_empty_file(void **state)
 	ask_empty(&answer, "/theirs");
 	assert_true(answer.is_dir);
 
-	znode_created(&fs, bytes_of_text("/ours"), bytes_of("", 0), &(struct zk_stat){.czxid = 1});
+	created(bytes_of_text("/ours"), bytes_of("", 0), &(struct zk_stat){.czxid = 1});
 	znode_forget_all(&fs);
 	ask_shown(&answer, "/ours");
 	reply_exists("/ours", stat_of(0, 0, 0));
@@ -511,7 +517,7 @@ static void an_own_create_without_an_event_is_not_missing(void **state)
 
 	list_dir("a");
 	assert_true(lacks("/d/c"));
-	znode_created(&fs, bytes_of_text("/d/c"), bytes_of_text(""), &stat);
+	created(bytes_of_text("/d/c"), bytes_of_text(""), &stat);
 	znode_doubt(&fs, bytes_of_text("/d/c"));
 	assert_false(lacks("/d/c"));
 }
