@@ -287,7 +287,7 @@ test_expect_success OWN_MEMORY 'it also returns when a few scattered files go la
 EOT
 
 test_expect_success OWN_MEMORY 'trimming the heap near a resource limit does no harm' - <<\EOT
-	fresh_mount rw &&
+	fresh_mount acl=world:anyone:cdrwa &&
 	data_kib=$(awk '/^VmData:/ { print $2 }' "/proc/$(mount_pid m)/status") &&
 	prlimit --pid "$(mount_pid m)" --data=$(((data_kib + 700) * 1024)) &&
 	head -c 100000 /dev/zero >m/brief && cat m/brief >/dev/null && rm m/brief &&

@@ -99,18 +99,15 @@ test_expect_success 'a node serves all users at its client port, and only its ow
 	! as_nobody "$python" - plain "$port" /at-mount-port <client.py
 EOT
 
-test_expect_success 'credentials with allow_other get a warning, unless modes restrict the mount' - <<\EOT
+test_expect_success 'a mount does not lend its login to other users' - <<\EOT
 	server_addr=127.0.0.1:$(cat node/port) &&
-	mount_for_now open auth=digest:bob:secret,acl=auth::cdrwa 2>said &&
-	test_grep "warning: all local users can read" said &&
-	mount_for_now closed auth=digest:bob:secret,dmode=0750 2>said &&
-	mount_for_now plain 2>>said &&
-	! grep warning said
+	mount_for_now open auth=digest:bob:secret,acl=auth::cdrwa && echo value >open/lent &&
+	(cd open && test_fails_with 'Permission denied' as_nobody cat lent)
 EOT
 
 test_expect_success 'only root and the mounting user see the hash of a digest' - <<\EOT
 	mount_for_now open auth=digest:bob:secret,acl=auth::cdrwa &&
-	echo value >open/guarded &&
+	echo value >open/guarded && chmod 644 open/guarded &&
 	getfattr --only-values -n user.zk.acl open/guarded | grep '^digest:bob:.\{28\}:cdrwa$' &&
 	test_equal digest:bob:x:cdrwa \
 		"$(cd open && as_nobody getfattr --only-values -n user.zk.acl guarded)"

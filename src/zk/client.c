@@ -243,7 +243,7 @@ void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_r
 	reply->losses = call->losses;
 	reply->is_stale = client->options.is_standby;
 	buf_init(&memory, SIZE_MAX); /* the request bounds it */
-	zk_call_hide_checks(call, reply, &memory);
+	zk_call_hide_checks(client, call, reply, &memory);
 	tell(client, call, reply);
 	buf_release(&memory);
 	zk_call_free(call);

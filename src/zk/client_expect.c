@@ -132,7 +132,39 @@ static void write_failure(struct buf *body, size_t part, int32_t code)
 	write_header(body, -1, true, -1);
 }
 
-void zk_call_hide_checks(const struct call *call, struct zk_reply *reply, struct buf *memory)
+/*
+ * A server that recalls a multi from its log can't tell that a part was a create2, and returns only
+ * the path. The Stat follows from the request, except for its times.
+ */
+static void complete_create(const struct zk_client *client, const struct call *call,
+			    struct zk_reply *reply, struct buf *memory)
+{
+	struct bytes record = zk_call_record(call);
+	struct jute_reader body = reply->body, request;
+	struct zk_create2_response created;
+	struct zk_create_request create;
+	struct zk_path_record path;
+
+	zk_path_record_read(&body, &path);
+	if (body.error || jute_left(&body) != ZK_MULTI_HEADER_SIZE)
+		return;
+	jute_reader_init(&request, record.data, bytes_size(record), bytes_size(record));
+	zk_create_request_read(&request, &create);
+	created = (struct zk_create2_response){
+		.path = path.path,
+		.stat = {.czxid = reply->zxid,
+			 .mzxid = reply->zxid,
+			 .pzxid = reply->zxid,
+			 .ephemeral_owner =
+				 zk_create_is_ephemeral(create.flags) ? client->session_id : 0,
+			 .data_length = (int32_t)bytes_size(create.data)},
+	};
+	zk_create2_response_write(memory, &created);
+	reply->body = reader_of(memory);
+}
+
+void zk_call_hide_checks(const struct zk_client *client, const struct call *call,
+			 struct zk_reply *reply, struct buf *memory)
 {
 	struct jute_reader expected = reader_of(&call->expected);
 	struct expectation expectation = {0};
@@ -148,4 +180,6 @@ void zk_call_hide_checks(const struct call *call, struct zk_reply *reply, struct
 		write_failure(memory, expectation.part, code);
 	if (code != ZK_OK)
 		reply->body = reader_of(memory);
+	else if (call->opcode == ZK_OP_CREATE2)
+		complete_create(client, call, reply, memory);
 }

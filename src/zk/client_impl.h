@@ -335,7 +335,8 @@ void zk_client_take_renewal(struct zk_client *client, const struct call *call, i
 struct buf *zk_client_choose_frame(struct zk_client *client, struct call *call,
 				   int32_t *ret_opcode);
 /* Make the reply that of the plain request. Its body may then be in `memory`, an empty buffer. */
-void zk_call_hide_checks(const struct call *call, struct zk_reply *reply, struct buf *memory);
+void zk_call_hide_checks(const struct zk_client *client, const struct call *call,
+			 struct zk_reply *reply, struct buf *memory);
 
 /* ---- client_older.c ---- */
 
