@@ -20,7 +20,7 @@ cli () {
 
 # new_file PATH ACL: another client creates it with the value "old".
 new_file () {
-	cli create "$1" old "$2" && sync plain posix private
+	cli create "$1" old "$2" && sync plain private
 }
 
 # acl_is ACL FILE: ACL has the form "owner:cdrwa,anyone:r".
@@ -43,27 +43,78 @@ def put(path, mode=0o644):
 exec(sys.stdin.read())'
 }
 
-test_expect_success 'three mounts with one login' - <<\EOT
+test_expect_success 'two mounts with one login' - <<\EOT
 	start_server server extendedTypesEnabled=true &&
 	mount_zkfs plain "authfile=$PWD/login" &&
-	mount_zkfs posix "authfile=$PWD/login,posix" &&
 	mount_zkfs private "authfile=$PWD/login,acl=auth::cdrwa"
 EOT
 
-test_expect_success 'temporary and swap files that expose a value cause a warning' - <<\EOT
-	new_file /warned auth::cdrwa && new_file /.env auth::cdrwa && new_file /open world:anyone:cdrwa &&
-	cat plain/warned plain/.env plain/open private/warned &&
-	touch plain/.open.swp plain/other~ private/.warned.swo &&
-	sed -i s/old/newer/ plain/open private/warned &&
-	! grep exposes plain.log private.log &&
-	for name in .warned.swp warned~ '#warned#' .env.swp
+# These three programs take six seconds each, so they run beside the other points.
+test_expect_success 'an edit begins during which the server pauses for six seconds' - <<\EOT
+	new_file /slow auth::cdrwa && new_file /tardy auth::cdrwa &&
+	start_proxy slow && mount_zkfs paused "authfile=$PWD/login,hard" "$(cat slow/addr)" &&
+	cat >slow.py <<-EOF &&
+	import signal, threading
+	os.unlink("paused/slow"), os.unlink("plain/tardy")
+	os.kill($(cat slow/pid), signal.SIGSTOP)
+	threading.Timer(6, os.kill, [$(cat slow/pid), signal.SIGCONT]).start()
+	os.getxattr("paused", "user.zk.acl")
+	put("paused/slow"), put("plain/tardy")
+	EOF
+	{ one_process <slow.py & } && slow_job=$!
+EOT
+
+test_expect_success 'an edit begins whose first save is removed while the server stalls' - <<\EOT
+	new_file /undone auth::cdrwa &&
+	start_proxy stall && mount_zkfs stalled "authfile=$PWD/login,hard" "$(cat stall/addr)" &&
+	cat >undone.py <<-EOF &&
+	import signal, time
+	os.rename("stalled/undone", "stalled/undone~")
+	fd = os.open("stalled/undone", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+	os.kill($(cat stall/pid), signal.SIGSTOP)
+	os.write(fd, b"half"), time.sleep(1.5), os.unlink("stalled/undone")
+	os.kill($(cat stall/pid), signal.SIGCONT)
+	os.close(fd), time.sleep(5), put("stalled/undone")
+	EOF
+	{ one_process <undone.py & } && undone_job=$!
+EOT
+
+test_expect_success 'edits begin that pause for six seconds' - <<\EOT
+	mount_zkfs late "authfile=$PWD/login" &&
+	for name in asked retried moved saved claimed placed removed swapped
 	do
-		touch "plain/$name" &&
-		acl_is anyone:cdrwa "plain/$name" &&
-		test_grep "file /$name exposes.*acl=auth::cdrwa" plain.log || return 1
+		echo old >late/.ephemeral/$name && cli setAcl /$name auth::cdrwa || return 1
 	done &&
-	sync plain && sed -i s/newer/old/ plain/warned &&
-	test_grep '/warned: the temporary file /sed.* exposes' plain.log
+	echo old | tee late/.ephemeral/brief late/usual && new_file /guarded auth::cdrwa &&
+	new_file /readable auth::cdrwa,world:anyone:r && echo old | tee late/spare late/extra late/third &&
+	sync late && cat >late.py <<-\EOF &&
+	import contextlib, os, time
+	os.chdir("late")
+	for name in "asked", "retried", "moved", "saved", "claimed", "placed":
+	    os.rename(name, name + "~")
+	open("saved", "w").close(), open("claimed", "x").close(), os.rename("third", "placed")
+	zk.delete("/saved"), zk.delete("/claimed"), zk.delete("/placed")
+	with contextlib.suppress(OSError), open("retried", "w") as file:
+	    file.write("too large" * 200000)
+	assert not zk.exists("/retried")
+	late = ["removed", "brief", "usual", "guarded", "readable"]
+	for name in "swapped", *late:
+	    os.unlink(name)
+	time.sleep(6)
+	for name in "asked", "retried", "saved", "claimed", "placed", *late:
+	    open(name, "w").close()
+	os.rename("spare", "moved"), os.rename("extra", "swapped")
+	EOF
+	{ zk run <late.py & } && late_job=$!
+EOT
+
+test_expect_success 'a temporary file that exposes a value causes a warning' - <<\EOT
+	new_file /warned auth::cdrwa && new_file /open world:anyone:cdrwa &&
+	sed -i s/old/newer/ plain/open plain/warned private/warned &&
+	! grep exposes plain.log private.log &&
+	echo 'put("plain/careless"), os.rename("plain/careless", "plain/warned")' | one_process &&
+	test_grep '/warned: the temporary file /careless exposes' plain.log &&
+	acl_is owner:cdrwa plain/warned
 EOT
 
 test_expect_success 'an unrelated file of the same name gets the defaults' - <<\EOT
@@ -122,16 +173,16 @@ test_expect_success 'a temporary file and a descriptor belong to the process of 
 EOT
 
 test_expect_success 'a program that reuses a temporary name follows the ACL of its directory' - <<\EOT
-	mkdir posix/jobs &&
+	mkdir plain/jobs &&
 	one_process <<-\EOF &&
-	os.chdir("posix/jobs")
+	os.chdir("plain/jobs")
 	put("tmp"), os.chmod("tmp", 0o640), os.rename("tmp", "first")
 	os.setxattr(".", "user.zk.acl", b"auth::cdrwa")
 	put("tmp"), os.rename("tmp", "second")
 	put("chosen"), os.setxattr("chosen", "user.zk.acl", b"auth::rwa")
 	os.unlink("chosen"), put("chosen")
 	EOF
-	acl_is owner:cdrwa posix/jobs/second && acl_is owner:rwa posix/jobs/chosen
+	acl_is owner:cdrwa plain/jobs/second && acl_is owner:rwa plain/jobs/chosen
 EOT
 
 test_expect_success 'an ACL is carried over even if the cache has an older one' - <<\EOT
@@ -140,117 +191,52 @@ test_expect_success 'an ACL is carried over even if the cache has an older one' 
 	acl_is owner:cdrwa plain/cached
 EOT
 
-test_expect_success 'a server that pauses for six seconds in the middle of an edit changes nothing' - <<\EOT
-	start_proxy slow && mount_for_now paused "authfile=$PWD/login,hard" "$(cat slow/addr)" &&
-	new_file /slow auth::cdrwa && new_file /late auth::cdrwa && sync paused &&
-	one_process <<-EOF &&
-	import signal, threading
-	os.unlink("paused/slow"), os.unlink("plain/late")
-	os.kill($(cat slow/pid), signal.SIGSTOP)
-	threading.Timer(6, os.kill, [$(cat slow/pid), signal.SIGCONT]).start()
-	os.getxattr("paused", "user.zk.acl")
-	put("paused/slow"), put("plain/late")
-	EOF
-	acl_is owner:cdrwa paused/slow && acl_is anyone:cdrwa plain/late
-EOT
-
-test_expect_success 'an editor may pause after its backup, and other late files cause a warning' - <<\EOT
-	for name in asked retried moved saved claimed placed removed swapped
-	do
-		echo old >plain/.ephemeral/$name && cli setAcl /$name auth::cdrwa || return 1
-	done &&
-	echo old | tee plain/.ephemeral/brief plain/usual && new_file /guarded auth::cdrwa &&
-	new_file /readable auth::cdrwa,world:anyone:r && echo old | tee plain/spare plain/extra plain/third &&
-	zk run <<-\EOF &&
-	import contextlib, os, time
-	os.chdir("plain")
-	for name in "asked", "retried", "moved", "saved", "claimed", "placed":
-	    os.rename(name, name + "~")
-	open("saved", "w").close(), open("claimed", "x").close(), os.rename("third", "placed")
-	zk.delete("/saved"), zk.delete("/claimed"), zk.delete("/placed")
-	with contextlib.suppress(OSError), open("retried", "w") as file:
-	    file.write("too large" * 200000)
-	assert not zk.exists("/retried")
-	late = ["removed", "brief", "usual", "guarded", "readable"]
-	for name in "swapped", *late:
-	    os.unlink(name)
-	time.sleep(6)
-	for name in "asked", "retried", "saved", "claimed", "placed", *late:
-	    open(name, "w").close()
-	os.rename("spare", "moved"), os.rename("extra", "swapped")
-	EOF
-	for name in asked retried moved
-	do
-		acl_is owner:cdrwa plain/$name && test -k plain/$name || return 1
-	done &&
-	for name in saved claimed placed removed swapped
-	do
-		acl_is anyone:cdrwa plain/$name && test ! -k plain/$name || return 1
-	done &&
-	test_equal 'late removed brief guarded readable swapped' \
-		"$(sed -n 's,.* /\([a-z]*\): .*too late.*,\1,p' plain.log | xargs)"
-EOT
-
-test_expect_success 'a save that is removed while the server stalls does not end the pause' - <<\EOT
-	mount_for_now paused "authfile=$PWD/login,hard" "$(cat slow/addr)" &&
-	new_file /undone auth::cdrwa && sync paused &&
-	one_process <<-EOF &&
-	import signal, time
-	os.rename("paused/undone", "paused/undone~")
-	fd = os.open("paused/undone", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
-	os.kill($(cat slow/pid), signal.SIGSTOP)
-	os.write(fd, b"half"), time.sleep(1.5), os.unlink("paused/undone")
-	os.kill($(cat slow/pid), signal.SIGCONT)
-	os.close(fd), time.sleep(5), put("paused/undone")
-	EOF
-	acl_is owner:cdrwa paused/undone
-EOT
-
-test_expect_success VIM 'where new files are private, only an editor keeps a file public' - <<\EOT
-	for name in edited installed renamed
+test_expect_success VIM 'where new files are protected, only a more private mode closes a public file' - <<\EOT
+	for name in edited installed renamed closed
 	do
 		new_file /$name auth::cdrwa,world:anyone:r || return 1
 	done &&
 	vi private/edited && acl_is owner:cdrwa,anyone:r private/edited &&
-	install -b newer private/installed && acl_is owner:cdrwa private/installed &&
-	sed -i s/old/newer/ private/renamed && acl_is owner:cdrwa private/renamed &&
-	test_equal 2 "$(grep -c 'fewer readers' private.log)"
+	install -b newer private/installed && acl_is anyone:r,owner:cdrwa private/installed &&
+	sed -i s/old/newer/ private/renamed && acl_is owner:cdrwa,anyone:r private/renamed &&
+	! grep 'fewer readers' private.log &&
+	echo 'put("private/draft", 0o600), os.rename("private/draft", "private/closed")' | one_process &&
+	chmod 644 private/closed && acl_is owner:cdrwa private/closed &&
+	test_grep '/closed: .*fewer readers' private.log
 EOT
 
 test_expect_success 'the ACL of the directory adds no permission to an edited file' - <<\EOT
-	mkdir posix/team && new_file /team/f auth::cdrwa,digest:app:aGFzaA==:r &&
-	new_file /team/public auth::cdrwa,world:anyone:r && ls -l posix/team &&
+	mkdir plain/team && new_file /team/f auth::cdrwa,digest:app:aGFzaA==:r &&
+	new_file /team/public auth::cdrwa,world:anyone:r && ls -l plain/team &&
 	cli setAcl /team auth::cdrwa,digest:ops:aGFzaA==:rw &&
-	install newer posix/team/public && acl_is owner:cdrwa,ops:r posix/team/public &&
-	test_fails_with 'Permission denied' sed -i s/old/newer/ posix/team/f &&
-	test_grep '/team/f: .*write it in place' posix.log &&
-	install newer posix/team/f && acl_is owner:cdrwa,app:r posix/team/f &&
-	echo moved >posix/team/new && mv posix/team/new posix/team/f &&
-	acl_is owner:cdrwa,ops:rw posix/team/f
+	install newer plain/team/public && acl_is anyone:r,owner:cdrwa plain/team/public &&
+	sed -i s/old/newer/ plain/team/f && acl_is owner:cdrwa,app:r plain/team/f &&
+	install newer plain/team/f && acl_is owner:cdrwa,app:r plain/team/f &&
+	echo moved >plain/team/new && mv plain/team/new plain/team/f &&
+	acl_is owner:cdrwa,ops:rw plain/team/f
 EOT
 
-test_expect_success 'after its backup, a file gets what its ACL and the default one both permit' - <<\EOT
-	new_file /team/g auth::cdrwa,digest:app:aGFzaA==:r && sync posix/team &&
-	sed -i.bak s/old/newer/ posix/team/g && test_equal newer "$(cat posix/team/g)" &&
-	acl_is owner:cdrwa posix/team/g && test_grep '/team/g: .*fewer readers' posix.log &&
-	cli setAcl /team/g auth::cdrwa,digest:app:aGFzaA==:r && sync posix/team && chmod 640 posix/team/g &&
-	sed -i~ s/newer/old/ posix/team/g && acl_is owner:cdrwa posix/team/g &&
-	test_equal 640 "$(stat -c %a posix/team/g)" &&
+test_expect_success 'after its backup, a file keeps its ACL, whatever the default one permits' - <<\EOT
+	new_file /team/g auth::cdrwa,digest:app:aGFzaA==:r &&
+	sed -i.bak s/old/newer/ plain/team/g && test_equal newer "$(cat plain/team/g)" &&
+	acl_is owner:cdrwa,app:r plain/team/g && chmod 640 plain/team/g &&
+	sed -i~ s/newer/old/ plain/team/g && acl_is owner:cdrwa,app:r plain/team/g &&
+	test_equal 640 "$(stat -c %a plain/team/g)" &&
 	new_file /partly auth::rw,ip:192.0.2.1:r &&
 	one_process <<-\EOF &&
 	put("private/draft"), os.unlink("private/partly"), os.rename("private/draft", "private/partly")
 	EOF
-	acl_is owner:rw private/partly &&
+	acl_is owner:rw,ip:192.0.2.1:r private/partly &&
 	new_file /apart ip:127.0.0.1:cdrwa &&
-	test_fails_with 'Permission denied' sed -i.bak s/old/newer/ private/apart &&
-	test_grep '/apart: .*nothing in common' private.log && test_equal old "$(cat private/apart.bak)"
+	sed -i.bak s/old/newer/ private/apart && acl_is ip:127.0.0.1:cdrwa private/apart
 EOT
 
 test_expect_success 'a mount with two logins warns if it cannot copy the digest of one' - <<\EOT
 	cp -p login logins && echo digest:ops:secret >>logins &&
 	new_file /single auth::rw && new_file /double auth::rw && new_file /shown auth::rwa &&
 	mount_zkfs both "authfile=$PWD/logins" &&
-	install newer plain/single && install newer both/double && install newer both/shown &&
+	install -m 600 newer plain/single && install -m 600 newer both/double &&
+	install newer both/shown &&
 	acl_is owner:rwa both/shown && ! grep identities plain.log &&
 	test_equal /double "$(sed -n 's,.* \(/[a-z]*\): .*identities.*,\1,p' both.log)"
 EOT
@@ -259,7 +245,7 @@ test_expect_success VIM 'an ACL that the mount cannot copy does not become wider
 	new_file /masked auth::rw,digest:admin:aGFzaA==:cdrwa &&
 	vi -n plain/masked && echo old | tee plain/masked plain/masked~ &&
 	vi -n plain/masked && acl_is owner:rw,admin:cdrwa plain/masked && test_cmp newer plain/masked &&
-	install newer plain/masked && acl_is owner:rw plain/masked &&
+	install -m 600 newer plain/masked && acl_is owner:rw plain/masked &&
 	test_grep '/masked: .*lost their ACL entries' plain.log &&
 	new_file /hidden digest:admin:aGFzaA==:cdrwa &&
 	test_fails_with 'Permission denied' install newer plain/hidden &&
@@ -272,16 +258,16 @@ test_expect_success 'a read-only znode is installed with its value, and replaces
 	new_file /remote world:anyone:r,ip:192.0.2.1:cdrwa && new_file /constant world:anyone:r &&
 	install newer plain/remote && test_cmp newer plain/remote &&
 	install -b newer plain/remote && test_cmp newer plain/remote && sync private &&
-	install newer private/remote && acl_is owner:r private/remote &&
-	install newer private/constant && acl_is owner:r private/constant &&
+	install newer private/remote && acl_is anyone:r,ip:192.0.2.1:cdrwa private/remote &&
+	install newer private/constant && acl_is anyone:r private/constant &&
 	new_file /frozen auth::ra &&
 	install newer plain/frozen &&
 	acl_is owner:ra plain/frozen && test_cmp newer plain/frozen &&
 	test_fails_with 'File exists' one_process <<-\EOF
 	os.unlink("plain/frozen")
 	with open("plain/frozen", "x") as file:
-	    os.fsync(os.open("posix", os.O_RDONLY))
-	    put("posix/frozen")
+	    os.fsync(os.open("private", os.O_RDONLY))
+	    put("private/frozen")
 	    file.write("second")
 	EOF
 EOT
@@ -309,54 +295,54 @@ test_expect_success 'mv -b keeps the ACL and the lifetime, as mv does' - <<\EOT
 EOT
 
 test_expect_success 'a rename with another mode keeps an ephemeral one, or fails' - <<\EOT
-	echo old >posix/.ephemeral/own && echo old >plain/.ephemeral/foreign && sync posix &&
-	install -m 600 newer posix/new &&
-	test_fails_with 'not permitted' mv posix/new posix/foreign &&
+	echo old >plain/.ephemeral/own && echo old >late/.ephemeral/foreign && sync plain &&
+	install -m 600 newer plain/new &&
+	test_fails_with 'not permitted' mv plain/new plain/foreign &&
 	test_equal old "$(zk get /foreign)" &&
-	mv posix/new posix/own &&
-	test_equal -rw------T "$(stat -c %A posix/own)" &&
+	mv plain/new plain/own &&
+	test_equal -rw------T "$(stat -c %A plain/own)" &&
 	test "$(zk stat /own ephemeralOwner)" != 0 &&
-	chmod 1644 posix/own && echo old >posix/stays && mv posix/own posix/stays &&
-	test_equal '-rw-r--r-- 0' "$(stat -c %A posix/stays) $(zk stat /stays ephemeralOwner)"
+	chmod 1644 plain/own && echo old >plain/stays && mv plain/own plain/stays &&
+	test_equal '-rw-r--r-- 0' "$(stat -c %A plain/stays) $(zk stat /stays ephemeralOwner)"
 EOT
 
 test_expect_success VIM 'with the option ephemeral, an edited file stays persistent' - <<\EOT
 	echo old >plain/lasting &&
-	mount_for_now brief ephemeral,posix &&
+	mount_for_now brief ephemeral &&
 	vi brief/lasting && install newer brief/lasting && sed -i s/newer/newest/ brief/lasting &&
 	install -m 600 brief/lasting brief/new && mv brief/new brief/lasting &&
 	test_equal 'newest 0' "$(zk get /lasting) $(zk stat /lasting ephemeralOwner)"
 EOT
 
 test_expect_success VIM 'a file keeps the TTL that this mount has given it' - <<\EOT
-	echo old >posix/.ttl=600/timed &&
-	vi posix/timed && install newer posix/timed &&
-	echo renewed >posix/.ttl=600/timed &&
-	sed -i.bak s/renewed/newer/ posix/timed && test_cmp newer posix/timed &&
-	echo renewed >posix/.ttl=600/timed
+	echo old >plain/.ttl=600/timed &&
+	vi plain/timed && install newer plain/timed &&
+	echo renewed >plain/.ttl=600/timed &&
+	sed -i.bak s/renewed/newer/ plain/timed && test_cmp newer plain/timed &&
+	echo renewed >plain/.ttl=600/timed
 EOT
 
 test_expect_success 'cp -a, tar -x, chown -R and chmod -R work on a tree with .data' - <<\EOT
-	mkdir -p posix/topic/part && echo value | tee posix/topic/.data posix/topic/part/.data &&
-	chown -R 1001:1002 posix/topic && chmod -R 750 posix/topic &&
-	cp -a posix/topic posix/copied &&
-	mkdir posix/unpacked && tar -C posix -c topic | tar -C posix/unpacked -x &&
+	mkdir -p plain/topic/part && echo value | tee plain/topic/.data plain/topic/part/.data &&
+	chown -R 1001:1002 plain/topic && chmod -R 750 plain/topic &&
+	cp -a plain/topic plain/copied &&
+	mkdir plain/unpacked && tar -C plain -c topic | tar -C plain/unpacked -x &&
 	for tree in topic copied unpacked/topic
 	do
-		diff -r posix/topic posix/$tree &&
+		diff -r plain/topic plain/$tree &&
 		test_equal '750 1001:1002 640 1001:1002' \
-			"$(stat -c '%a %u:%g' posix/$tree/part posix/$tree/part/.data | xargs)" || return 1
+			"$(stat -c '%a %u:%g' plain/$tree/part plain/$tree/part/.data | xargs)" || return 1
 	done &&
-	test_fails_with 'not permitted' chmod 600 posix/topic/.data
+	test_fails_with 'not permitted' chmod 600 plain/topic/.data
 EOT
 
 test_expect_success VIM,EMACS 'with the settings of the manual, an edit is one setData' - <<\EOT
-	mkdir posix/app && echo old >posix/app/f &&
+	mkdir plain/app && echo old >plain/app/f &&
 	sed -n '/in-place.sh/,/^\.Ed/{/^\./!p}' "$srcdir/src/man/zkfs-semantics.7" >in-place.sh &&
 	(
 		vim () { vim.tiny -N -u NONE -i NONE -es -c 'set backupskip=' "$@" -c s/old/vim/ -c wq; } &&
 		emacs () { command emacs -Q --batch "$@" --eval '(progn (insert "emacs ") (save-buffer))'; } &&
-		file=posix/app/f && . ./in-place.sh
+		file=plain/app/f && . ./in-place.sh
 	) </dev/null &&
 	test_equal 'emacs vim 2 1' "$(zk get /app/f) $(zk stat /app/f version) $(zk stat /app cversion)"
 EOT
@@ -364,17 +350,39 @@ EOT
 for row in VIM:vim EMACS:emacs FUSE:sed FUSE:sed-backup FUSE:install RSYNC:rsync
 do
 	tool=${row#*:}
-	test_expect_success "${row%:*}" "the table of files and mounts holds for $tool" - <<\EOT
+	test_expect_success "${row%:*}" "the table of files holds for $tool" - <<\EOT
 	zk run $tool <"$srcdir/t/lib/edits.py"
 EOT
 done
 
-test_expect_success 'the warnings have a limit' - <<\EOT
-	cat plain/warned &&
-	for i in $(seq 21)
+test_expect_success 'the pause of the server has not counted against the edit' - <<\EOT
+	wait $slow_job && acl_is owner:cdrwa paused/slow && acl_is anyone:cdrwa plain/tardy &&
+	test_grep '/tardy: .*too late' plain.log
+EOT
+
+test_expect_success 'the removed save has not ended the pause of its editor' - <<\EOT
+	wait $undone_job && acl_is owner:cdrwa stalled/undone
+EOT
+
+test_expect_success 'an editor may pause after its backup, and other late files cause a warning' - <<\EOT
+	wait $late_job &&
+	for name in asked retried moved
 	do
-		rm plain/warned~ && touch plain/warned~ || return 1
+		acl_is owner:cdrwa late/$name && test -k late/$name || return 1
 	done &&
+	for name in saved claimed placed removed swapped
+	do
+		acl_is anyone:cdrwa late/$name && test ! -k late/$name || return 1
+	done &&
+	test_equal 'removed brief guarded readable swapped' \
+		"$(sed -n 's,.* /\([a-z]*\): .*too late.*,\1,p' late.log | xargs)"
+EOT
+
+test_expect_success 'the warnings have a limit' - <<\EOT
+	one_process <<-\EOF &&
+	for _ in range(21):
+	    put("plain/careless"), os.rename("plain/careless", "plain/warned")
+	EOF
 	test_equal 20 "$(grep -c EDITING plain.log)"
 EOT
 

@@ -1,4 +1,4 @@
-"""zk run TOOL <edits.py: the table of t3152. It edits each kind of file on each mount."""
+"""zk run TOOL <edits.py: the table of t3152. It edits each kind of file."""
 import os
 import subprocess
 from typing import NamedTuple
@@ -16,7 +16,7 @@ TOOLS = {
     "install": "install -m $mode newer $file",
     "rsync": "rsync newer $file",
 }
-MOUNTS = "plain", "posix"
+MOUNT = "plain"
 
 OPEN = [make_acl("world", "anyone", all=True)]
 OWNER = make_digest_acl("owner", "word", all=True)
@@ -49,19 +49,19 @@ REFUSED = {("sed-backup", kind)
            for kind in ("without-admin", "foreign-ephemeral", "data", "protected-data")}
 
 
-def sync(mount):
-    fd = os.open(mount, os.O_RDONLY)
+def sync():
+    fd = os.open(MOUNT, os.O_RDONLY)
     os.fsync(fd)
     os.close(fd)
 
 
-def prepare(zk, mount, top, kind):
+def prepare(zk, top, kind):
     """Returns the paths of the znode and of the file."""
     path = top + "/f"
     zk.create(top, None)
     if kind.creator:
-        sync(mount)
-        with open(f"{mount}{top}/{kind.creator}", "w") as file:
+        sync()
+        with open(f"{MOUNT}{top}/{kind.creator}", "w") as file:
             file.write("old\n")
         zk.set_acls(path, kind.acl)
     else:
@@ -69,10 +69,10 @@ def prepare(zk, mount, top, kind):
     if kind.is_data:
         zk.create(path + "/child")
     if kind.mode:
-        sync("posix")
-        os.chmod("posix" + path, kind.mode)
-    sync(mount)
-    return path, mount + path + "/.data" * kind.is_data
+        sync()
+        os.chmod(MOUNT + path, kind.mode)
+    sync()
+    return path, MOUNT + path + "/.data" * kind.is_data
 
 
 def describe(zk, path, file):
@@ -83,34 +83,31 @@ def describe(zk, path, file):
             "value": zk.get(path)[0]}
 
 
-def session_of(mount):
-    with open(mount + "/.zkfs/status") as status:
+def session_of_mount():
+    with open(MOUNT + "/.zkfs/status") as status:
         return next(int(line.split()[1], 16) for line in status if line.startswith("session "))
 
 
-def try_cell(zk, tool, mount, name):
-    path, file = prepare(zk, mount, f"/{tool}-{mount}-{name}", KINDS[name])
+def try_cell(zk, tool, name):
+    path, file = prepare(zk, f"/{tool}-{name}", KINDS[name])
     succeeds = (tool, name) not in REFUSED
     expected = describe(zk, path, file) | {"succeeds": succeeds}
     if succeeds:
         expected["value"] = b"newer\n"
     # install removes the file first, and sets the mode last.
     if (tool, name) == ("install", "foreign-ephemeral"):
-        expected["owner"] = session_of(mount)
-    if (tool, mount, name) == ("install", "posix", "without-admin"):
-        expected |= {"succeeds": False, "mode": "-rw-------"}
+        expected["owner"] = session_of_mount()
     variables = {"file": file, "mode": "%o" % (os.stat(file).st_mode & 0o777)}
     result = subprocess.run(TOOLS[tool], shell=True, env=os.environ | variables,
                             stdin=subprocess.DEVNULL)
     found = describe(zk, path, file) | {"succeeds": result.returncode == 0}
-    return [f"{mount}, {name}: {key} is {found[key]}, not {value}"
+    return [f"{name}: {key} is {found[key]}, not {value}"
             for key, value in expected.items() if found[key] != value]
 
 
 def main(zk, tool):
     zk.add_auth("digest", "owner:word")
-    faults = [fault for mount in MOUNTS for name in KINDS
-              for fault in try_cell(zk, tool, mount, name)]
+    faults = [fault for name in KINDS for fault in try_cell(zk, tool, name)]
     assert not faults, "\n" + "\n".join(faults)
 
 
