@@ -30,8 +30,8 @@ test_expect_success 'every history of three mounts of one server keeps the promi
 	play "$seed" "$server_port"
 '
 
-test_expect_success 'so does every history with the option posix' '
-	(export MODEL_OPTIONS=posix && play "$((seed + 2))" "$server_port") &&
+test_expect_success 'so does every history with a login' '
+	(export MODEL_OPTIONS=auth=digest:tester:secret && play "$((seed + 2))" "$server_port") &&
 	stop_server
 '
 

@@ -29,7 +29,7 @@ test_expect_success 'those seeds have run every kind of step' '
 
 test_with_recent_apache
 test_expect_success APACHE "the seeds with Apache's server pass" '
-	generate 3 5 9 19
+	generate 3 5 9 15
 '
 
 test_done

@@ -22,7 +22,7 @@ generate () {
 }
 
 test_expect_success 'two seeds with one zkfsd pass, and one with several' '
-	generate 2 4 1
+	generate 4 11 1
 '
 
 test_expect_success 'watch=nodes raises the first new name in a directory that replaced a link' - <<\EOT

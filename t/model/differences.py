@@ -61,8 +61,11 @@ DIFFERENCES = {
     "confined copy": "If the mode of a directory above the source keeps users out, the copy's mode "
                      "does too. The call fails with EACCES if no mode can do that",
     "special files": "FIFOs, devices, sockets or, by default, hard links fails with EPERM",
-    "no links": "symlink fails with EPERM, and RENAME_EXCHANGE with EINVAL",
-    "no attributes": "A mount without the option stores no attributes.",
+    "time of a directory": "The time of a directory is stored only together with other attributes.",
+    "private for a moment": "close a public file until they set its mode",
+    "protected successor": "If the new file's mode is more private, it keeps its own ACL.",
+    "default mode": "It then shows the default mode, unless that is wider, or is stricter in a "
+                    "directory with a stored mode.",
 }
 
 used = collections.Counter()

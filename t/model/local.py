@@ -16,6 +16,9 @@ class Local:
     def read(self):
         return read_tree(self.top) if os.path.exists(self.top) else {}
 
+    def inode_of(self, path):
+        return os.lstat(self.top + path).st_ino
+
     def remove(self, path):
         if os.path.lexists(path := self.top + path):
             (shutil.rmtree if read_entry(path).kind == DIR else os.unlink)(path)

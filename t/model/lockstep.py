@@ -56,8 +56,6 @@ def refusal_of(world, call):
         return "EPERM"
     if call[0] == "mkfifo" and allow("special files"):
         return "EPERM"
-    if not world.setup.is_posix and (call[0] == "symlink" or call[-1] == "exchange"):
-        return allow("no links") and ("EPERM" if call[0] == "symlink" else "EINVAL")
     return None
 
 
@@ -65,6 +63,11 @@ def real_path(world, path):
     """Follows the symbolic links among its directories."""
     directory, name = os.path.split(world.local.top + path)
     return f"{os.path.realpath(directory)}/{name}".removeprefix(world.local.top)
+
+
+def target_of(world, path):
+    """Follows all symbolic links."""
+    return os.path.realpath(world.local.top + path).removeprefix(world.local.top)
 
 
 def is_guarded(world, path):
@@ -96,7 +99,7 @@ def compare_link(world, user, call, paths, actual):
         expect(not gained, "a copy has no more readers than its source", gained)
         entry = copy
     world.local.put(target, allow("copied link") and entry)
-    world.note_change(user.mount)
+    world.note_change(user.mount, timed=[target], sources={target: source})
     return actual
 
 
@@ -116,6 +119,16 @@ def absolute_path(world, who, path):
     return None if held.path is None else held.path + slash + rest
 
 
+def details_of(world, verb, path):
+    """For AclJudge.judge. The time of a directory is stored only together with other attributes."""
+    if verb not in ("touch", "chmod") or path is None:
+        return {}
+    path = target_of(world, path)
+    if verb == "chmod":
+        return {"chmodded": path}
+    return {"timed": [path] * (world.tree[path].kind == FILE)}
+
+
 def call_by_path(world, who, call, perform=None):
     """Returns the result. perform(actor) can make the call on the mount under difficulties."""
     paths = [absolute_path(world, who, path) for path in paths_of(call)]
@@ -124,8 +137,7 @@ def call_by_path(world, who, call, perform=None):
     prepare(world, user.mount)
     actual = perform(user.actor) if perform else user.actor.call(*call)
     if refusal := refusal_of(world, call):
-        is_same_file = verb == "rename" and paths[0] == paths[1]
-        expect_among(actual, [refusal, *PATH_ERRORS] + [None] * is_same_file, f"{verb} is refused")
+        expect_among(actual, [refusal, *PATH_ERRORS], f"{verb} is refused")
     elif not world.tree and user.mount.chroot and allow("missing root"):
         expect_among(actual, ["ENOENT"] + ["EACCES"] * (who[1] != 0), "a deleted root has no names")
     elif actual == "EBUSY" and verb in ("unlink", "rename") and allow("locked"):
@@ -136,7 +148,8 @@ def call_by_path(world, who, call, perform=None):
     else:
         actual = compare(world, user, call, actual)
         if verb not in READS and not isinstance(actual, str):
-            world.note_change(user.mount, is_rename=verb == "rename")
+            world.note_change(user.mount, is_rename=verb == "rename",
+                              **details_of(world, verb, paths[0]))
     return actual
 
 

@@ -56,10 +56,19 @@ MUTATIONS = {
         2, "fs/file/fence.c", "bytes_of_text(handle->fence), -1", "path, -1"),
 
     "mv-keeps-mode-of-target": Mutation(
-        1, "fs/names/rename.c", "attrs_differences(&source, &target) != 0", "false"),
+        1, "fs/names/rename.c", "!attrs_differences(&source, &target)", "true"),
     "mv-of-tree-drops-attributes": Mutation(
-        1, "fs/names/rename_tree.c", "attrs_join(&item->acls, &attrs, &memory)",
-        "attrs_join_text(&item->acls, BYTES_NULL, &memory)"),
+        1, "fs/names/rename_tree.c", "&step->item->acls, attrs, is_inside",
+        "&step->item->acls, &(struct attrs){.narrowing = attrs->narrowing}, is_inside"),
     "chgrp-is-ignored": Mutation(
         1, "fs/names/attr.c", "FUSE_SET_ATTR_GID ? ATTRS_GID : 0u", "0u"),
+
+    "defaults-are-stored": Mutation(
+        2, "fs/core/attrs.c", "!stored->has && !needs_entry(&shown, change)", "false"),
+    "chmod-of-directory-does-not-walk": Mutation(
+        6, "fs/core/attr_store.c", "!error && store->must_walk", "false"),
+    "wider-mode-keeps-narrowing": Mutation(
+        6, "fs/core/privacy.c", "result = base;", ""),
+    "protected-file-looks-public": Mutation(
+        10, "fs/core/attrs.c", "stored->is_protected && !options->has_file_mode", "false"),
 }

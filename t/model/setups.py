@@ -30,14 +30,13 @@ class Setup:
         self.seed = seed
         self.servers = dice("servers").choice(SERVERS)
         self.top = "/app" if chance(0.7, "top") else ""     # the znode that the steps work in
-        self.is_posix = chance(0.75, "posix")
         self.top_mode = 0o2777 if chance(0.2, "setgid") else 0o777
         self.ends_with_link = chance(0.6, "link")   # a symbolic link replaces the top
-        self.has_login = chance(0.3, "login")
+        self.has_login = chance(0.55, "login")
+        # Other clients create znodes that only the login may read, beginning with the top.
+        self.is_protected = self.has_login and chance(0.35, "protected")
         self.link_copies = chance(0.4, "link=copy")
-        self.fmode, self.dmode = (0o644, 0o755) if self.is_posix else (0o666, 0o777)
-        common = ["posix"] if self.is_posix else [f"fmode={self.fmode:o}", f"dmode={self.dmode:o}"]
-        common += ["auth=digest:" + LOGIN] * self.has_login + ["link=copy"] * self.link_copies
+        common = ["auth=digest:" + LOGIN] * self.has_login + ["link=copy"] * self.link_copies
         self.mounts = [
             MountSetup(common + [name for name, odds in OPTIONS.items() if chance(odds, name, at)],
                        chance(0.7, "chroot", at), chance(0.6, "mirror", at))

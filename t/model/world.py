@@ -3,6 +3,7 @@ import contextlib
 from stat import S_ISVTX
 
 import judges
+from acls import AclJudge
 from differences import allow
 from expect import eventually
 from held import REMOVED, RENAMED, REPLACED, User
@@ -21,6 +22,7 @@ class World:
         self.cleanup = contextlib.ExitStack()
         self.local = Local(folder / "local")
         self.tree = {}      # what the local file system has
+        self.acls = AclJudge(self)
         self.mounts, self.daemons = [], []
         self.users = {}     # by (mount number, uid)
         self.held = {}      # by (mount number, uid, slot)
@@ -42,8 +44,7 @@ class World:
         self.cleanup.callback(self.znodes.close)
         self.create_top()
         self.start_mounts(MOUNTS[kind.own_count:])
-        self.local.become(tree_of(self.znodes.read()))
-        self.note_change()
+        self.take_over(self.znodes.read())
         for mount in self.mounts:
             self.sync(mount)
             mount.start_mirror()
@@ -58,13 +59,14 @@ class World:
         for number in numbers:
             self.mounts[number].wait()
 
+    def top_acl(self):
+        return [*self.znodes.acl, attribute_acl(Entry(DIR, self.setup.top_mode, 0, 0, None))]
+
     def create_top(self):
-        entry = Entry(DIR, self.setup.top_mode, 0, 0, None)
-        acl = self.znodes.acl + [attribute_acl(entry)] * self.setup.is_posix
         if self.setup.top:
-            self.znodes.zk.create(self.setup.top, None, acl)
-        elif self.setup.is_posix:
-            self.znodes.zk.set_acls("/", acl)
+            self.znodes.zk.create(self.setup.top, None, self.top_acl())
+        else:
+            self.znodes.zk.set_acls("/", self.top_acl())
 
     def check_daemons(self):
         for daemon in self.daemons:
@@ -132,14 +134,14 @@ class World:
 
     # ---- changes
 
-    def note_change(self, author=None, is_rename=False):
-        """The local file system may have changed, for that mount or for another client."""
+    def note_change(self, author=None, is_rename=False, **details):
+        """The local file system may have changed, for that mount or for another client.
+
+        The details are for AclJudge.judge.
+        """
         self.tree = self.local.read()
-        if not self.setup.is_posix and allow("no attributes"):
-            modes = {True: self.setup.dmode, False: self.setup.fmode}
-            self.tree = {path: entry._replace(mode=modes[entry.kind == DIR], uid=0, gid=0)
-                         for path, entry in self.tree.items()}
-            self.local.become(self.tree)
+        if author:
+            self.acls.judge(**details)
         for mount in self.mounts:
             mount.trees.append(self.tree)
             mount.is_behind |= mount is not author
@@ -169,5 +171,9 @@ class World:
             if before[path].stat.aversion != after[path].stat.aversion and allow("unreported ACL"):
                 for mount in self.mounts:
                     mount.unreported.add(path)
-        self.local.become(tree_of(after), replaced={*before} - kept)
+        self.take_over(after, {*before} - kept, is_rename)
+
+    def take_over(self, znodes, replaced=(), is_rename=False):
+        self.local.become(tree_of(znodes), replaced)
         self.note_change(is_rename=is_rename)
+        self.acls.adopt(znodes)

@@ -3,7 +3,7 @@ import collections
 import re
 
 from kazoo.client import KazooClient
-from kazoo.security import OPEN_ACL_UNSAFE, make_acl, make_digest_acl
+from kazoo.security import OPEN_ACL_UNSAFE, Permissions, make_acl, make_digest_acl
 
 from expect import PATIENCE_SECONDS, SESSION_SECONDS
 from setups import LOGIN
@@ -11,7 +11,28 @@ from trees import DIR, FILE, LINK, Entry
 
 CONTENDER = re.compile(r"__r?lock__\d{10}$")
 
-Znode = collections.namedtuple("Znode", "entry stat has_mode")
+LOGIN_ACL = [make_digest_acl(*LOGIN.split(":"), all=True)]
+USUAL_MODES = {FILE: 0o644, DIR: 0o755}
+
+# acl and base (acls.py) are results of permissions_of.
+Znode = collections.namedtuple("Znode", "entry stat has_mode has_attributes acl base")
+
+
+def permissions_of(acls):
+    return frozenset((*acl.id, acl.perms) for acl in acls if acl.perms)
+
+
+def is_protected(permissions):
+    return not any(scheme == "world" and perms & Permissions.READ
+                   for scheme, _, perms in permissions)
+
+
+def base_of(acls, stored, aversion):
+    """The field private=WORLD.ADDED.AVERSION holds only until somebody sets the ACL."""
+    world, added, valid_at = stored.get("private", "0.0.-1").split(".")
+    if int(valid_at, 16) != aversion:
+        return permissions_of(acls)
+    return permissions_of(acls[int(added):]) | {("world", "anyone", int(world))}
 
 
 def stored_attributes(acls):
@@ -31,9 +52,7 @@ class Znodes:
 
     def __init__(self, setup, address):
         self.setup, self.address = setup, address
-        self.acl = OPEN_ACL_UNSAFE
-        if setup.has_login:
-            self.acl = [make_digest_acl(*LOGIN.split(":"), all=True)]
+        self.acl = LOGIN_ACL if setup.is_protected else OPEN_ACL_UNSAFE
         self.connect()
 
     def connect(self):
@@ -48,9 +67,9 @@ class Znodes:
     def full(self, path):
         return self.setup.top + path or "/"
 
-    def decode(self, value, stored, has_children):
+    def decode(self, value, stored, base, has_children):
         kind = DIR if has_children or value is None else stored.get("type", FILE)
-        mode = self.setup.dmode if kind == DIR else self.setup.fmode
+        mode = USUAL_MODES.get(kind, 0) & (0o700 if is_protected(base) else 0o777)
         if "mode" in stored:
             mode = int(stored["mode"], 8)
         if kind == DIR and stored.get("type") == FILE:
@@ -69,11 +88,14 @@ class Znodes:
             asked = {path: [read(self.full(path)) for read in readers] for path in level}
             level = []
             for path, replies in asked.items():
-                (value, stat), (acls, _), names = [one.get(timeout=PATIENCE_SECONDS)
-                                                   for one in replies]
+                (value, stat), (acls, of_acl), names = [one.get(timeout=PATIENCE_SECONDS)
+                                                        for one in replies]
                 names = [name for name in names if not CONTENDER.search(name)]
                 stored = stored_attributes(acls)
-                znodes[path] = Znode(self.decode(value, stored, names), stat, "mode" in stored)
+                base = base_of(acls, stored, of_acl.aversion)
+                znodes[path] = Znode(self.decode(value, stored, base, names), stat,
+                                     "mode" in stored, bool({*stored} - {"zkfs", "private"}),
+                                     permissions_of(acls), base)
                 level += [f"{path}/{name}" for name in names if name != "zookeeper"]
         return znodes
 

@@ -8,7 +8,7 @@ from expect import PATIENCE_SECONDS, eventually, expect, expect_among, expect_no
 from pick import step
 from processes import Daemon, expect_no_crash, product_environment
 from setups import LOGIN
-from trees import DIR, FILE, LINK, USERS, Entry, difference, parent_of
+from trees import DIR, FILE, LINK, USERS, Entry, difference, is_within, parent_of
 from znodes import attribute_acl, counter_of
 
 
@@ -88,8 +88,10 @@ def replace_znode(world, path, value, acl=None):
 @step(2, lambda pick: (path_or_top(pick), pick.among(None, pick.value())))
 def recreate(world, path, value):
     require(path in world.tree and (path or world.setup.top and value is None))
+    # Without a stored mode, a protected top would look private except where it is the root.
+    acl = world.top_acl() if not path and world.setup.has_login else None
     with world.foreign_change():
-        replace_znode(world, path, value)
+        replace_znode(world, path, value, acl)
 
 
 @step(1)
@@ -116,7 +118,7 @@ def expect_link_refused(world, options, source):
 @step(0)
 def link_top(world):
     """The chroot is a symbolic link for a while, and is then deleted. Set-ups choose this step."""
-    require(world.setup.is_posix and world.setup.top and world.tree)
+    require(world.setup.top and world.tree)
     top, zk = world.setup.top, world.znodes.zk
     acl = world.znodes.acl + [attribute_acl(Entry(LINK, 0o777, 0, 0, None))]
     with world.foreign_change():
@@ -162,7 +164,7 @@ def rename_top(world, number):
                        pick.among(*USERS)))
 def set_attributes(world, path, mode, uid):
     """A setACL with another attribute entry."""
-    require(world.setup.is_posix and kind_of(world, path) in (FILE, DIR))
+    require(kind_of(world, path) in (FILE, DIR))
     with world.foreign_change():
         world.znodes.store_attributes(path, world.tree[path]._replace(mode=mode, uid=uid))
 
@@ -170,7 +172,7 @@ def set_attributes(world, path, mode, uid):
 @step(1, lambda pick: [pick.path()])
 def drop_attributes(world, path):
     """Mounts may then disagree, so the step ends by storing attributes again."""
-    require(world.setup.is_posix and path in world.tree)
+    require(path in world.tree)
     for mount in world.mounts:
         lockstep.prepare(world, mount)
     for mount in world.mounts:
@@ -192,7 +194,10 @@ def drop_attributes(world, path):
 def zkcli_set_acl(world, path, *flags):
     require(path in world.tree and world.znodes.full(path) != "/")
     acl = "auth::cdrwa" if world.setup.has_login else "world:anyone:cdrwa,ip:127.0.0.1:r"
-    tree = world.tree
-    with world.foreign_change():
+    tree = dict(world.tree)
+    with world.foreign_change() as before:
         zkcli(world, "setAcl", *flags, world.znodes.full(path), acl)
+    for name in [name for name in tree if is_within(name, path)] if flags else [path]:
+        if world.setup.has_login and not before[name].has_mode and tree[name].kind != LINK:
+            tree[name] = tree[name]._replace(mode=tree[name].mode & 0o700)
     expect_none(difference(tree, world.tree), "zkcli setAcl keeps the attributes")

@@ -73,7 +73,7 @@ def use_stale(world, who):
     mount = world.mounts[who[0]]
     require(mount.wire and "stale" in mount.options and world.tree)
     lockstep.prepare(world, mount)
-    if world.setup.is_posix and allow("stale modes"):
+    if allow("stale modes"):
         for path in world.tree:
             mount.inspector.must("stat", mount.prefix + path)
     disconnect(world, mount.number, "cut")

@@ -2,9 +2,12 @@
 from kazoo.security import make_acl
 
 import lockstep
+from acls import is_private
+from differences import allow
 from expect import expect_among, require
 from pick import step
 from trees import DIR, FILE, LINK, USERS, is_within
+from znodes import permissions_of
 
 TREE_SIZE_MAX = 30
 
@@ -90,10 +93,12 @@ def create(world, who, *words):
 @step(1.5, lambda pick: (pick.who(), pick.path(FILE, DIR), pick.random.randrange(10 ** 9),
                          pick.mount()))
 def touch(world, who, path, seconds, witness):
-    require(world.setup.is_posix)
     mount = world.mounts[witness]
     if lockstep.call_by_path(world, who, ("touch", path, seconds)) is None:
         world.catch_up(mount)
+        znode = world.znodes.read()[lockstep.target_of(world, path)]
+        if znode.entry.kind == DIR and not znode.has_attributes and allow("time of a directory"):
+            return
         lockstep.expect_same(mount.inspector.call("mtime", mount.prefix + path), seconds, "touch")
 
 
@@ -102,11 +107,10 @@ def command(pick):
                 lambda: ("rm", "-rf", pick.path(DIR)),
                 lambda: ("mkdir", "-p", f"{pick.place()}/{pick.name()}"),
                 lambda: ("cp", "-rT", pick.path(FILE, DIR), pick.place()),
-                lambda: ("mv", "-fT", pick.path(), pick.place())]
-    if pick.world.setup.is_posix:
-        commands += [lambda: ("ln", "-sfn", pick.target(), pick.likely(LINK))] * 3
-        commands += [lambda: ("cp", "-aT", pick.path(), pick.place()),
-                     lambda: ("chmod", "-R", pick.among("go=", "a+rwX"), pick.path(DIR))]
+                lambda: ("mv", "-fT", pick.path(), pick.place()),
+                *[lambda: ("ln", "-sfn", pick.target(), pick.likely(LINK))] * 3,
+                lambda: ("cp", "-aT", pick.path(), pick.place()),
+                lambda: ("chmod", "-R", pick.among("go=", "a+rwX"), pick.path(DIR))]
     return pick.among(*commands)()
 
 
@@ -123,7 +127,9 @@ def program(world, who, *words):
     user = world.user(*who)
     lockstep.prepare(world, user.mount)
     lockstep.expect_same(user.actor.call("run", *words), user.twin.call("run", *words), words[0])
-    world.note_change(user.mount, is_rename=words[0] in ("sed", "mv", "ln"))
+    copies = [path for path in world.local.read() if is_within(path, paths[-1])]
+    world.note_change(user.mount, is_rename=words[0] in ("sed", "mv", "ln"),
+                      timed=copies * ("-aT" in words))
 
 
 def editor(pick):
@@ -146,8 +152,11 @@ def edit(world, who, path, *words):
     with world.foreign_change():
         attributes = [entry for entry in acl_of(world, path) if not entry.perms]
         world.znodes.zk.set_acls(world.znodes.full(path), permissions + attributes)
+    old = world.tree[path]
     program(world, who, *words, path)
     # cp removes the file even if it then fails to read its source, as it does on a local disk.
     if path in world.tree:
-        expect_among([entry for entry in acl_of(world, path) if entry.perms], [permissions],
-                     "an edit keeps the ACL")
+        allowed = [permissions_of(permissions)]
+        if world.setup.has_login and is_private(world.tree[path]) != is_private(old):
+            allowed = [world.acls.acl_for(path, allowed[0])]
+        expect_among(permissions_of(acl_of(world, path)), allowed, "an edit keeps the ACL")

@@ -114,9 +114,9 @@ def exchange_directories(at):
     return [("rename", NAME, OTHER, "exchange")] if at else fill(NAME, OTHER), [NAME]
 
 
-POSIX_CHURNS = [replace_secret, switch_link, exchange_directories]
 CHURNS = {churn.__name__: churn
-          for churn in [rewrite_file, replace_file, remove_directory, *POSIX_CHURNS]}
+          for churn in [rewrite_file, replace_file, remove_directory, replace_secret, switch_link,
+                        exchange_directories]}
 
 
 def check_sighting(churn, uid, call, result):
@@ -152,7 +152,6 @@ def read_during(world, writer, changes, readers):
 def read_during_churn(world, number, name, uid, tempo):
     """If it is paced, no read overlaps two changes."""
     churn = CHURNS[name]
-    require(world.setup.is_posix or churn not in POSIX_CHURNS)
     changes = [call for at in range(1, ROUNDS) for call in churn(at)[0]]
     with scratch(world):
         writer = world.user(number, 0)

@@ -153,7 +153,7 @@ def move_secret(world, actor, top, chance):
     note()
     for new in map(str, range(chance.randint(2, 6))):
         moved = chance.choice(["file", "file", "folder", "copy"])
-        how = chance.choice(["replace", "exchange"]) if world.setup.is_posix else "replace"
+        how = chance.choice(["replace", "exchange"])
         has_target = how == "exchange" or chance.random() < 0.5
         if moved == "copy":
             in_place = chance.choice(["-i", "-i.bak"])
