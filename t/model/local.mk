@@ -1,5 +1,6 @@
 EXTRA_DIST += \
 	%D%/README \
+	%D%/acls.py \
 	%D%/calls.py \
 	%D%/differences.py \
 	%D%/expect.py \
@@ -21,6 +22,7 @@ EXTRA_DIST += \
 	%D%/runs.py \
 	%D%/servers.py \
 	%D%/setups.py \
+	%D%/tools.py \
 	%D%/trees.py \
 	%D%/wire.py \
 	%D%/world.py \
