@@ -126,7 +126,8 @@ def choose_trial(seed, name, kind):
         mode = dice.choice([0o600, 0o640] + [0o644] * (dir_kind == PRIVATE))
         trial = Trial(f"/{seed}-{name}-{kind}", name, kind, dir_kind, to_kind,
                       mode if kind == PRIVATE else 0, dice.choice(UMASKS))
-        keeps_own_acl = ((name, kind, dir_kind) == ("emacs-precious", PUBLIC, PROTECTED)
+        keeps_own_acl = (name in ("emacs-precious", "git-checkout")
+                         and (kind, dir_kind) == (PUBLIC, PROTECTED)
                          and allow("protected successor"))
         if not keeps_own_acl and not trial.asks_for_other_readers():
             return trial
