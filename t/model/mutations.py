@@ -58,7 +58,7 @@ MUTATIONS = {
     "mv-keeps-mode-of-target": Mutation(
         1, "fs/names/rename.c", "!attrs_differences(&source, &target)", "true"),
     "mv-of-tree-drops-attributes": Mutation(
-        1, "fs/names/rename_tree.c", "&step->item->acls, attrs, is_inside",
+        3, "fs/names/rename_tree.c", "&step->item->acls, attrs, is_inside",
         "&step->item->acls, &(struct attrs){.narrowing = attrs->narrowing}, is_inside"),
     "chgrp-is-ignored": Mutation(
         1, "fs/names/attr.c", "FUSE_SET_ATTR_GID ? ATTRS_GID : 0u", "0u"),
