@@ -10,6 +10,7 @@ export HOME="$PWD"
 echo digest:owner:word >login
 chmod 600 login
 
+# shellcheck disable=SC2120 # the test bodies pass arguments
 cli () {
 	timeout 60 "$builddir/zkcli" -q -server "$server_addr" -authfile login "$@"
 }

@@ -90,10 +90,10 @@ test_expect_success 'after a boot alone it reads every file, and not a write tha
 		old=$(status_of "m$leader" replica_pid) && kill "$old" &&
 		wait_for 60 "! alive $old && modes_are_good 1 2 3" || return 1
 	done &&
-	mount_zkfs writer timeout=10,auth=digest:bob:secret "$(address_of 3)" &&
+	mount_zkfs writer timeout=10 "$(address_of 3)" &&
 	wait_for 60 'sync m3' &&
 	silence "$(status_of m1 replica_pid)" && silence "$(status_of m2 replica_pid)" &&
-	{ /bin/echo never-committed >writer/etc/sub/1 & } &&
+	{ /bin/echo never-committed >writer/etc/sub/2 & } &&
 	wait_for 20 'grep -rq never-committed 3/data' &&
 	kill_mount writer &&
 	power_off 1 2 &&

@@ -118,7 +118,7 @@ static int inherit(struct birth *birth, const char *dir_path, const struct zk_ac
 	acls = empower(fs->options, &acls, &empowered);
 	compose(birth, &acls);
 	birth->is_inherited = true;
-	birth->is_unwritable =
+	birth->awaits_commit =
 		!(identity_perms(fs->options, &birth->acls).possible & ZK_PERM_WRITE);
 	buf_release(&empowered);
 	buf_release(&copied);

@@ -30,7 +30,7 @@ struct birth {
 	bool must_read;     /* that has failed */
 	bool is_default;    /* neither a mode directory nor a predecessor has changed anything */
 	bool is_ephemeral;  /* a file is ephemeral even outside of .ephemeral */
-	bool is_unwritable; /* the ACL forbids this session to write after the create */
+	bool awaits_commit; /* even with O_EXCL, as if the ACL forbids writing after the create */
 	/* While birth_refresh waits: */
 	char *dir_path;
 	uint64_t id;

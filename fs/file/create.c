@@ -311,7 +311,7 @@ static bool can_be_unborn(const struct opening *opening)
 
 	if (opening->is_mknod || mode->ephemeral || mode->container || mode->ttl_ms != 0)
 		return false;
-	return mode->sequential || opening->birth.is_unwritable || !(opening->flags & O_EXCL);
+	return mode->sequential || opening->birth.awaits_commit || !(opening->flags & O_EXCL);
 }
 
 /* An ephemeral can have no children, which must be seen at open(2). */

@@ -299,11 +299,6 @@ struct attrs edit_old_attrs(const struct predecessor *old)
 	return attrs;
 }
 
-bool edit_needs_default_acl(const struct predecessor *old)
-{
-	return protect_is_public(&old->acls) && !zk_acls_are_open(&old->acls);
-}
-
 /*
  * Return what the old ACL permits this session. A rename sends no probe. Programs break lock files
  * in that way, and their O_EXCL must take effect at once, so they get the benefit of the doubt.
@@ -317,21 +312,16 @@ static int32_t perms_of_session(const struct fs *fs, const struct predecessor *o
 	return is_writing_in_doubt(fs, &old->acls) ? perms.certain : perms.possible;
 }
 
-/*
- * An editor saves the value that it has read. A program that removes the file or uses O_EXCL may
- * bring a secret instead. A protected default ACL must hide that, unless the mode does.
- */
-static bool keeps_default_acl(const struct predecessor *old, bool is_exclusive,
-			      const struct birth *birth)
+static bool closes_public_file(const struct predecessor *old, const struct birth *birth)
 {
-	bool may_be_secret = old->fate == PREDECESSOR_UNLINKED ||
-			     (is_exclusive && old->fate != PREDECESSOR_BACKED_UP);
-	bool is_hidden_by_mode =
-		attrs_are_private(&birth->attrs) && identity_entry(&birth->fs->identity);
+	return old->fate != PREDECESSOR_BACKED_UP && protect_is_public(&old->acls) &&
+	       attrs_are_private(&birth->attrs) && !attrs_are_private(&old->attrs);
+}
 
-	if (!may_be_secret || is_hidden_by_mode || !protect_is_public(&old->acls))
-		return false;
-	return birth->attrs.is_protected || protect_is_same(&old->acls, &birth->acls);
+/* Without a login, only the default ACL can protect the value that a private mode announces. */
+bool edit_needs_default_acl(const struct predecessor *old, const struct birth *birth)
+{
+	return closes_public_file(old, birth) && !identity_entry(&birth->fs->identity);
 }
 
 static int carry_acls_over(struct fs *fs, const struct predecessor *old, struct birth *birth)
@@ -344,7 +334,10 @@ static int carry_acls_over(struct fs *fs, const struct predecessor *old, struct 
 	acls = edit_copy_acls(fs, old, &memory);
 	if (acls.count > 0) {
 		birth_succeed(birth, &acls, &attrs, old->fate == PREDECESSOR_BACKED_UP);
-		birth->is_unwritable = !(perms_of_session(fs, old) & ZK_PERM_WRITE);
+		/* tar(1) widens the mode before its commit, so no reader need ever be refused. */
+		birth->awaits_commit =
+			!(perms_of_session(fs, old) & ZK_PERM_WRITE) ||
+			(closes_public_file(old, birth) && identity_entry(&fs->identity));
 	}
 	buf_release(&memory);
 	return acls.count > 0 ? 0 : EACCES;
@@ -366,15 +359,13 @@ static void carry_lifetime_over(struct fs *fs, const struct predecessor *old, st
 	mode->ttl_ms = old->kind.ttl_ms;
 }
 
-int edit_carry_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
-		    struct birth *birth, struct create_mode *mode)
+int edit_carry_over(struct fs *fs, const struct predecessor *old, struct birth *birth,
+		    struct create_mode *mode)
 {
-	if (!keeps_default_acl(old, is_exclusive, birth)) {
-		if (carry_acls_over(fs, old, birth) != 0)
-			return EACCES;
-	} else if (birth->attrs.is_protected) {
+	if (edit_needs_default_acl(old, birth) && birth->attrs.is_protected)
 		edit_warn_of_lost_readers(fs, old->path);
-	}
+	else if (carry_acls_over(fs, old, birth) != 0)
+		return EACCES;
 	log_debug("edit", "%s: the new file succeeds the one that its creator has removed",
 		  old->path);
 	if (mode && old->remover.thread != 0)

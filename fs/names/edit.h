@@ -74,13 +74,13 @@ struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, stru
 struct attrs edit_old_attrs(const struct predecessor *old);
 
 /* Return whether edit_carry_over needs an ACL in birth that was inherited just now. */
-bool edit_needs_default_acl(const struct predecessor *old);
+bool edit_needs_default_acl(const struct predecessor *old, const struct birth *birth);
 
 /*
- * Change how the successor is created. mode is NULL if the caller has chosen one, and is_exclusive
- * stands for O_EXCL. The result is 0, or EACCES if no entry of the ACL can be copied.
+ * Change how the successor is created. mode is NULL if the caller has chosen one. The result is 0,
+ * or EACCES if no entry of the ACL can be copied.
  */
-int edit_carry_over(struct fs *fs, const struct predecessor *old, bool is_exclusive,
-		    struct birth *birth, struct create_mode *mode);
+int edit_carry_over(struct fs *fs, const struct predecessor *old, struct birth *birth,
+		    struct create_mode *mode);
 
 #endif

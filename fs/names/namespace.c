@@ -324,8 +324,7 @@ static void on_defaults_known(void *data, int error)
 
 	op->birth.is_default = !op->has_mode;
 	if (!error && old)
-		error = edit_carry_over(op->fs, old, op->is_mknod || (op->fi.flags & O_EXCL),
-					&op->birth, op->has_mode ? NULL : &op->mode);
+		error = edit_carry_over(op->fs, old, &op->birth, op->has_mode ? NULL : &op->mode);
 	if (error) {
 		op_fail(op, error);
 		return;
@@ -340,7 +339,7 @@ static void make_znode_file(struct op *op)
 {
 	const struct predecessor *old = op_predecessor(op);
 
-	if (old && edit_needs_default_acl(old))
+	if (old && edit_needs_default_acl(old, &op->birth))
 		birth_refresh(&op->birth, op_path(op), on_defaults_known, op);
 	else
 		on_defaults_known(op, 0);

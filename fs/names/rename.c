@@ -154,12 +154,13 @@ static struct attrs shown_of_old(const struct renaming *renaming, const struct p
 	return shown;
 }
 
-static bool is_more_private(const struct renaming *renaming, const struct predecessor *old)
+/* Without a login, only the default ACL can protect the value that a private mode announces. */
+static bool needs_own_acl(const struct renaming *renaming, const struct predecessor *old)
 {
-	struct attrs source = shown_of(renaming, &renaming->attrs);
 	struct attrs target = shown_of_old(renaming, old);
 
-	return attrs_are_private(&source) && !attrs_are_private(&target);
+	return attrs_are_private(&renaming->attrs) && !attrs_are_private(&target) &&
+	       !identity_entry(&renaming->fs->identity);
 }
 
 /* Whether the ACL acls, apart from a narrowing, has no readers that the source's lacks. */
@@ -321,7 +322,7 @@ static void choose_acls(struct renaming *renaming)
 		znode_get(renaming->fs, to_path(renaming), ZNODE_STAT, on_data_target, renaming);
 	} else if (!old) {
 		create_with_own_acl(renaming);
-	} else if ((!is_edit || is_more_private(renaming, old)) &&
+	} else if ((!is_edit || needs_own_acl(renaming, old)) &&
 		   !is_as_strict(renaming, &old->acls, &old->attrs)) {
 		if (is_edit)
 			edit_warn_of_lost_readers(renaming->fs, renaming->to);

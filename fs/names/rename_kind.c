@@ -6,8 +6,8 @@
  *	3. that of the file that it replaces
  *	4. that of the source
  *
- * Programs prepare a value in an ephemeral file, so that a crash leaves nothing. So only a new plain
- * name takes that lifetime.
+ * Programs prepare a value in an ephemeral file, so that a crash leaves nothing. So only a new
+ * plain name takes that lifetime.
  */
 #include "fs/names/rename_impl.h"
 

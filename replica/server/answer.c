@@ -49,21 +49,16 @@ static void write_multi(const struct answer *answer, struct buf *out)
 	const struct zk_multi_header end = {.type = -1, .done = true, .err = -1};
 	struct request_multi multi;
 	struct request part;
-	bool is_checked = false;
 
 	request_multi_init(&multi, bytes_size(answer->request) ? answer->request : bytes_of("", 0));
 	for (size_t at = 0; at < answer->outcome_count; at++) {
 		struct apply_outcome outcome = answer->outcomes[at];
-		bool wants_stat;
 
 		if (outcome.origin.role == TXN_IMPLIED)
 			continue;
-		/* A transaction does not tell the two creates apart: see zk/recall.h. */
-		wants_stat = request_multi_next(&multi, &part) ? part.opcode == ZK_OP_CREATE2
-							       : is_checked;
-		if (wants_stat && outcome.type == ZK_OP_CREATE)
+		if (request_multi_next(&multi, &part) && part.opcode == ZK_OP_CREATE2 &&
+		    outcome.type == ZK_OP_CREATE)
 			outcome.type = ZK_OP_CREATE2;
-		is_checked |= answer_opcode(&outcome) == ZK_OP_CHECK_STAT;
 		write_part(answer, out, &outcome);
 	}
 	zk_multi_header_write(out, &end);

@@ -219,8 +219,7 @@ static bool predict(const struct txn_header *header, const struct txn_record *re
 	} else if (record->type == ZK_OP_CHECK) {
 		ret_outcome->path = record->check.path;
 	} else if (zk_opcode_is_create(record->type)) {
-		bool has_owner = (record->type == ZK_OP_CREATE || record->type == ZK_OP_CREATE2) &&
-				 record->create.ephemeral;
+		bool has_owner = record->type == ZK_OP_CREATE2 && record->create.ephemeral;
 
 		ret_outcome->path = record->create.path;
 		ret_outcome->stat = (struct zk_stat){

@@ -46,9 +46,6 @@
  * Apache's leader gives the same guarantees, but may answer a sync after it has been replaced.
  * Such a leader commits nothing, so the client first sends a transaction that changes nothing.
  *
- * Creates. The transaction of a multi does not tell create from create2. In a recalled reply, such
- * a part has the result of create2 if it follows a checkStat, and otherwise that of create.
- *
  * Memory. A server remembers the last ZK_RECALL_COUNT replies of a session, within a limit for all
  * sessions. It knows the zxid after which its record of a session is complete. If that is later
  * than `since` and the xid is not in the record, the verdict is UNKNOWN: another server may know.

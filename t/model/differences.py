@@ -63,9 +63,8 @@ DIFFERENCES = {
     "special files": "FIFOs, devices, sockets or, by default, hard links fails with EPERM",
     "time of a directory": "The time of a directory is stored only together with other attributes.",
     "private for a moment": "close a public file until they set its mode",
-    "protected successor": "If the new file's mode is more private, it keeps its own ACL.",
-    "default mode": "It then shows the default mode, unless that is wider, or is stricter in a "
-                    "directory with a stored mode.",
+    "default mode": "It then shows the default mode, unless that lets more users read or write, "
+                    "or differs in a directory with a stored mode.",
 }
 
 used = collections.Counter()

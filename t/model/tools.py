@@ -60,7 +60,7 @@ TOOLS = {
     "rsync": Tool("rsync -I $local/f $f"),
     "rsync-backup": Tool("rsync -abI $local/f $f", "f~"),
     "rsync-tree": Tool("rsync -a $dir $to", copy="dir/f"),
-    "tar": Tool("tar -C $local -c f | tar -C $dir -x", begins_private=True),
+    "tar": Tool("tar -C $local -c f | tar -C $dir -x"),
     "tar-tree": Tool("tar -C $dir/.. -c dir | tar -C $to -x", copy="dir/f"),
     "cp": Tool("cp -a $local/f $f"),
     "cp-file": Tool("cp -a $f $to", copy="f"),
@@ -126,10 +126,7 @@ def choose_trial(seed, name, kind):
         mode = dice.choice([0o600, 0o640] + [0o644] * (dir_kind == PRIVATE))
         trial = Trial(f"/{seed}-{name}-{kind}", name, kind, dir_kind, to_kind,
                       mode if kind == PRIVATE else 0, dice.choice(UMASKS))
-        keeps_own_acl = (name in ("emacs-precious", "git-checkout")
-                         and (kind, dir_kind) == (PUBLIC, PROTECTED)
-                         and allow("protected successor"))
-        if not keeps_own_acl and not trial.asks_for_other_readers():
+        if not trial.asks_for_other_readers():
             return trial
 
 
