@@ -59,7 +59,6 @@ EXTRA_DIST += %D%/package %D%/after-upgrade \
 	%D%/debian/zkfs.postinst \
 	%D%/debian/zkfs.postrm \
 	%D%/debian/zkfs.prerm \
-	%D%/debian/posix.conf \
 	%D%/debian/zkfs.srv-zk.mount \
 	%D%/debian/zkfs.zkfsd.service \
 	%D%/debian/zoo.cfg

@@ -126,10 +126,10 @@ test_expect_success 'an upgrade keeps a reconfiguration, mounts and their sessio
 	on_machine runuser -u zkfs -- ls /var/lib/zookeeper
 EOT
 
-test_expect_success 'a new installation mounts with posix' - <<\EOT
+test_expect_success 'a new installation has no drop-in for its mount' - <<\EOT
 	on_machine dpkg --purge zkfs &&
 	on_machine dpkg -i /var/tmp/zkfs.deb </dev/null &&
-	on_machine systemctl show -p Options srv-zk.mount | grep posix
+	test ! -e "$root/etc/systemd/system/srv-zk.mount.d"
 EOT
 
 test_expect_success 'a purge leaves the data alone' - <<\EOT

@@ -70,9 +70,9 @@ test_expect_success 'a new member gets the restrictions of the others, with thei
 		echo "SERVER_JVMFLAGS=-Da=$PWD/e/$node/x" >e/$node/java.env &&
 		echo digest:mount:word >e/$node/mount.auth &&
 		echo zkcli.authfile=mount.auth >>e/$node/client.properties &&
-		sed -i "s,-o posix,& -o authfile=$PWD/e/$node/mount.auth\,dmode=0700," \
+		sed -i "s,-o stale,& -o authfile=$PWD/e/$node/mount.auth\,dmode=0700," \
 			e/$node/start &&
-		sed -i s/,posix,/,nosymfollow,posix,/ e/$node/fstab || return 1
+		sed -i s/,stale,/,nosymfollow,stale,/ e/$node/fstab || return 1
 	done &&
 	echo note >e/a/notes &&
 	zkfs-init --add c e &&
@@ -106,7 +106,7 @@ test_expect_success 'members that disagree stop it, unless only numbers differ' 
 	done &&
 	fresh && sed -i s/^secureClientPort/clientPort/ e/a/zoo.cfg &&
 	refuses 1 disagree --add c &&
-	fresh && sed -i s/posix,/ro,posix,/ e/b/start &&
+	fresh && sed -i s/stale,/ro,stale,/ e/b/start &&
 	refuses 1 "disagree on the mount options" --add c &&
 	zkfs-init --remove b e && zkfs-init --add b e &&
 	echo maxClientCnxns=7 >>e/b/zoo.cfg && zkfs-init --add c e

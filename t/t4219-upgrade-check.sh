@@ -76,7 +76,7 @@ test_expect_success 'a server that is not running yet is restarted without a che
 '
 
 test_expect_success 'a node is checked with the options of its java.env' - <<\EOT
-	echo "exec $public/zkfs -o posix $public/zoo.cfg /zk" >"$public/start" &&
+	echo "exec $public/zkfs -o stale,bg $public/zoo.cfg /zk" >"$public/start" &&
 	set_property ExecStart "{ path=$public/start ; argv[]=$public/start ; ignore_errors=no ; pid=1 }" &&
 	set_property User "" && is_kept zkfs-node.service digestAlg &&
 	mv default "$public/java.env" && is_kept zkfs-node.service digestAlg &&

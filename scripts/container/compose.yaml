@@ -1,7 +1,7 @@
 # Three servers on one machine, to try zkfs out:
 #
 #     docker compose -f scripts/container/compose.yaml up -d
-#     zkfs -o posix 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 /zk
+#     zkfs 127.0.0.1:2181,127.0.0.1:2182,127.0.0.1:2183 /zk
 #
 # Their status pages are at http://localhost:8081/ to 8083.
 name: zkfs

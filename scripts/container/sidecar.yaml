@@ -27,7 +27,7 @@ spec:
         - -c
         - |
           mkdir -m 555 /zkfs/zk 2>/dev/null
-          zkfs -f -o posix "$SERVERS" /zkfs/zk &
+          zkfs -f "$SERVERS" /zkfs/zk &
           trap 'kill $!; wait $!' TERM
           wait $!
           status=$?

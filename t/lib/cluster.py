@@ -147,7 +147,7 @@ class Cluster:
         for host, program in zip(self.servers, programs):
             host.configure_server(program)
             if has_nodes:
-                host.mount("-o", "posix,stale,bg" + options, host.home / "zoo.cfg")
+                host.mount("-o", "stale,bg" + options, host.home / "zoo.cfg")
             else:
                 host.start_server()
         self.settle()
@@ -160,7 +160,7 @@ class Cluster:
     def add_client(self, servers=None):
         host = self.add_host()
         source = ",".join(each.address for each in servers or self.servers)
-        host.mount("-o", "posix" + self.options, source)
+        host.mount("-o", "rw" + self.options, source)
         self.settle()
         return host
 
