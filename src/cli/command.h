@@ -49,7 +49,7 @@ command_function command_create, command_delete, command_deleteall, command_get,
 /* multi.c */
 command_function command_multi;
 /* command_acl.c */
-command_function command_get_acl, command_set_acl;
+command_function command_get_acl, command_set_acl, command_replace_id;
 /* command_quota.c */
 command_function command_delquota, command_listquota, command_setquota;
 /* command_watch.c */

@@ -245,3 +245,103 @@ int command_set_acl(struct shell *shell, const struct arguments *arguments)
 	buf_release(&encoded);
 	return change.has_hit_replacement ? SHELL_FAILED : status;
 }
+
+/* ---- replacing an identity ---- */
+
+struct replacement {
+	struct zk_acl old, new; /* without permissions */
+	bool has_failed;
+};
+
+static bool read_identity(struct shell *shell, const char *text, struct zk_acl *ret_acl)
+{
+	const char *colon = strchr(text, ':');
+
+	if (!colon) {
+		(void)shell_fail(shell, "%s does not have the form scheme:id", text);
+		return false;
+	}
+	*ret_acl = (struct zk_acl){.scheme = bytes_of(text, (size_t)(colon - text)),
+				   .id = bytes_of_text(colon + 1)};
+	return true;
+}
+
+/* Return whether the ACL had the old identity. */
+static bool write_replaced(const struct replacement *replacement, const struct zk_acls *acls,
+			   struct buf *encoded)
+{
+	bool is_found = false;
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if (bytes_equal(acl.scheme, replacement->old.scheme) &&
+		    bytes_equal(acl.id, replacement->old.id)) {
+			acl.scheme = replacement->new.scheme;
+			acl.id = replacement->new.id;
+			is_found = true;
+		}
+		zk_acl_write(encoded, &acl);
+	}
+	return is_found;
+}
+
+static int32_t replace_identity(struct shell *shell, struct bytes whole,
+				const struct replacement *replacement, struct answer *answer)
+{
+	struct zk_get_acl_response old;
+	struct zk_request request;
+	struct buf encoded;
+
+	if (get_newest_acl(shell, whole, answer) != ZK_OK)
+		return answer->code;
+	zk_get_acl_response_read(&answer->body, &old);
+	if (answer->body.error)
+		return answer->code = ZK_MARSHALLINGERROR;
+	buf_init(&encoded, SIZE_MAX); /* the command and the reply bound it */
+	if (write_replaced(replacement, &old.acls, &encoded)) {
+		struct zk_acls acls = {old.acls.count, buf_bytes(&encoded)};
+		size_t narrowing = attrs_find_narrowing(&acls, old.stat.aversion);
+
+		/* A wider chmod must still open a private file. */
+		if (narrowing)
+			attrs_renew_narrowing(&encoded, narrowing, (uint32_t)old.stat.aversion + 1);
+		zk_request_set_acl(&request, whole, &acls, old.stat.aversion);
+		zk_request_expect(&request, whole, old.stat.czxid);
+		answer_release(answer);
+		(void)session_ask(shell->session, &request, answer); /* the answer has the code */
+	}
+	buf_release(&encoded);
+	return answer->code;
+}
+
+static int replace_in_one_of_many(struct shell *shell, const char *path, void *data)
+{
+	struct replacement *replacement = data;
+	char *whole = session_path(shell->session, path);
+	int tries_left = SET_TRIES_MAX;
+	struct answer answer;
+
+	while (replace_identity(shell, bytes_of_text(whole), replacement, &answer) ==
+		       ZK_BADVERSION &&
+	       --tries_left > 0)
+		answer_release(&answer);
+	if (answer.code != ZK_OK && answer.code != ZK_NONODE) {
+		replacement->has_failed = true;
+		(void)shell_fail_code(shell, &answer, path);
+	}
+	answer_release(&answer);
+	free(whole);
+	return SHELL_OK;
+}
+
+int command_replace_id(struct shell *shell, const struct arguments *arguments)
+{
+	struct replacement replacement = {0};
+	int status;
+
+	if (!read_identity(shell, arguments->operands[1], &replacement.old) ||
+	    !read_identity(shell, arguments->operands[2], &replacement.new))
+		return SHELL_FAILED;
+	status = walk(shell, arguments->operands[0], false, replace_in_one_of_many, &replacement);
+	return status == SHELL_OK && replacement.has_failed ? SHELL_FAILED : status;
+}

@@ -71,6 +71,8 @@ static const char *const descriptions[][2] = {
 			  "  -p, -r      only persistent watches, or recursive ones\n"
 			  "  -a          all watches\n"
 			  "  -l          even if no server can be reached\n"},
+	{"replaceId",
+	 "Replaces an identity in all ACLs of a subtree, and keeps its permissions.\n"},
 	{"revert",
 	 "Makes a subtree what it was at a zxid (0x1a), a time (2026-12-24T18:00:00Z) or an\n"
 	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are left alone.\n"

@@ -56,15 +56,12 @@ static void renew_narrowing(const struct zk_past_znode *then, uint32_t aversion,
 			    struct buf *encoded)
 {
 	size_t at = attrs_find_narrowing(&then->acls, then->stat.aversion);
-	char digits[ATTRS_AVERSION_DIGITS + 1];
 
 	/* One that had ended must not begin to hold again. */
 	if (at == 0)
 		at = attrs_find_narrowing(&then->acls, (int32_t)aversion--);
-	if (at == 0)
-		return;
-	(void)snprintf(digits, sizeof(digits), "%08" PRIx32, aversion); /* it fits */
-	memcpy(encoded->data + at, digits, ATTRS_AVERSION_DIGITS);
+	if (at != 0)
+		attrs_renew_narrowing(encoded, at, aversion);
 }
 
 /* The aversion that a final setACL expects. */

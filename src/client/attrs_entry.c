@@ -1,6 +1,7 @@
 #include "src/client/attrs_entry.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -230,6 +231,14 @@ size_t attrs_find_narrowing(const struct zk_acls *acls, int32_t aversion)
 	text = take_until(&text, ';');
 	return (size_t)((const char *)text.data - (const char *)acls->encoded.data) +
 	       bytes_size(text) - ATTRS_AVERSION_DIGITS;
+}
+
+void attrs_renew_narrowing(struct buf *encoded, size_t at, uint32_t aversion)
+{
+	char digits[ATTRS_AVERSION_DIGITS + 1];
+
+	(void)snprintf(digits, sizeof(digits), "%08" PRIx32, aversion); /* it fits */
+	memcpy(encoded->data + at, digits, ATTRS_AVERSION_DIGITS);
 }
 
 struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, struct buf *memory)

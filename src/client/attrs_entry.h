@@ -82,6 +82,8 @@ struct bytes attrs_text_of(const struct zk_acls *acls);
 bool attrs_read(const struct zk_acls *acls, int32_t aversion, struct attrs *ret_attrs);
 /* The offset in acls->encoded of the aversion of a narrowing that holds; else 0. */
 size_t attrs_find_narrowing(const struct zk_acls *acls, int32_t aversion);
+/* Make the narrowing at that offset of an encoded ACL hold at another aversion. */
+void attrs_renew_narrowing(struct buf *encoded, size_t at, uint32_t aversion);
 
 /*
  * The permissions of acls, with an entry for text unless that is null. The result points into
