@@ -1,8 +1,10 @@
 #include "fs/configured.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -115,7 +117,10 @@ static int take_logins(struct fs_options *options, const struct config_values *v
 		take_sasl(options, &sasl);
 	if (!auth_file)
 		return FS_EXIT_OK;
-	options->allow_other &= options->has_allow_other;
+	if (eaccess(auth_file, R_OK) < 0 && errno == EACCES) {
+		warn("%s: Permission denied; continuing without that login", auth_file);
+		return FS_EXIT_OK;
+	}
 	if (fs_options_read_authfile(options, auth_file, ret_error) == FS_EXIT_OK)
 		return FS_EXIT_OK;
 	return error_set(ret_error, FS_EXIT_CONFIG, "%s: %s", options->config.path,

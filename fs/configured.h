@@ -12,8 +12,8 @@
  * 3. The file changes a port or asks for TLS. A plain mount that needs no file gains no login.
  * 4. This user can use the file and its certificates; otherwise a warning says why not.
  *
- * A login among the options replaces those of the file. The logins of zkcli.authfile may be the
- * super user's, so other users get them only with the option allow_other.
+ * A login among the options replaces those of the file. Like zkcli, the mount skips a
+ * zkcli.authfile that this user may not read.
  *
  * Returns FS_EXIT_OK, or an exit status with a sentence.
  */

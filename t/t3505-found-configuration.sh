@@ -57,10 +57,11 @@ test_expect_success 'the login of the file is used, unless the options have one'
 	can_read alice authfile=other.auth 127.0.0.1
 '
 
-test_expect_success ROOT 'other users get that login only with allow_other' '
-	can_read "alice boss" rw 127.0.0.1 && ! echo "$listed" | grep allow_other &&
-	can_read "alice boss" allow_other 127.0.0.1 && echo "$listed" | grep allow_other &&
-	can_read alice authfile=other.auth 127.0.0.1 && echo "$listed" | grep allow_other
+test_expect_success ROOT 'other users can use such a mount, but not its login' '
+	"$builddir/zkcli" -q -server "$server_addr" create /public three &&
+	mount_in_background mnt rw 127.0.0.1 && test_when_finished "umount_zkfs mnt" &&
+	test_equal public "$(cd mnt && setpriv --reuid=65534 --regid=65534 --clear-groups \
+		grep -ls . alice boss public)"
 '
 
 test_expect_success 'another port, another host or the option tls gets nothing from the file' '

@@ -146,6 +146,19 @@ static int refuse_server_flag(const struct profile *profile, struct error *ret_e
 			 CONFIG_FILE_SERVER_KEY);
 }
 
+/* All users of a node share its client.properties, but only root may use its login. */
+static int read_configured_logins(struct profile *profile, const char *path,
+				  struct error *ret_error)
+{
+	int error = auth_file_read(&profile->auth, path, ret_error);
+
+	if (error != -EACCES)
+		return error;
+	if (isatty(STDERR_FILENO)) /* Scripts may compare what zkcli prints. */
+		message_warn("%s; continuing without that login", ret_error->text);
+	return 0;
+}
+
 static int read_logins(struct profile *profile, const char *path, struct error *ret_error)
 {
 	const char *variable = getenv("ZKCLI_AUTH"), *configured = find_auth_file(profile);
@@ -158,7 +171,7 @@ static int read_logins(struct profile *profile, const char *path, struct error *
 		error = auth_file_parse(&profile->auth, "$ZKCLI_AUTH", bytes_of_text(variable),
 					ret_error);
 	else if (configured)
-		error = auth_file_read(&profile->auth, configured, ret_error);
+		error = read_configured_logins(profile, configured, ret_error);
 	return error ? error_set(ret_error, error, "zkcli: %s", ret_error->text) : 0;
 }
 
