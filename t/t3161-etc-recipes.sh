@@ -10,8 +10,13 @@ test_skip_file_without UTS
 # script N NAME: that program of the page, with the paths of node N.
 script () {
 	recipe "$2" |
-	sed "s|/etc/zkfs/zoo.cfg|$TEST_WORK/$1/zoo.cfg|; s|/etc/zkfs/auth|$TEST_WORK/auth|
-		s|/zk\\>|$TEST_WORK/m$1|g; s|mount -t zkfs|$builddir/zkfs|"
+	sed "s|/zk\\>|$TEST_WORK/m$1|g"
+}
+
+# start_node N: with the options that zkfs-init writes.
+start_node () {
+	TEST_MOUNT=$TEST_WORK/m$1 unshare -u sh -c 'hostname "node$0" && exec "$@"' "$1" \
+		"$builddir/zkfs" -o stale,bg,authfile=auth "$TEST_WORK/$1/zoo.cfg" "$TEST_WORK/m$1"
 }
 
 # on N NAME: node N, whose host name is nodeN, runs that program.
@@ -28,7 +33,7 @@ as_nobody () {
 test_expect_success 'three nodes share a directory, and each has a part of its own' - <<\EOT
 	client_parts=yes make_ensemble 3 && mkdir m1 m2 m3 &&
 	echo digest:nodes:secret >auth &&
-	on 1 node.sh && on 2 node.sh && on 3 node.sh &&
+	start_node 1 && start_node 2 && start_node 3 &&
 	wait_for 60 'sync m1 m2 m3' &&
 	on 1 etc.sh && on 1 etc.sh && sync m2 m3 &&
 	on 2 local.sh && on 3 local.sh && sync m2 &&
@@ -38,12 +43,14 @@ test_expect_success 'three nodes share a directory, and each has a part of its o
 EOT
 
 test_expect_success 'a secret is closed to local users and at the port' - <<\EOT
-	echo password >m1/etc/private/db && sync m2 &&
-	test_equal password "$(cat m2/etc/private/db)" &&
+	(umask 077 && echo password >m1/etc/db) && sync m2 &&
+	test_equal password "$(cat m2/etc/db)" &&
 	as_nobody cat etc/local/listen.conf &&
-	test_fails_with "Permission denied" as_nobody cat etc/private/db &&
+	test_fails_with "Permission denied" as_nobody cat etc/db &&
 	test_fails_with "Insufficient permission" \
-		"$builddir/zkcli" -q -server "$(address_of 2)" get /etc/private/db
+		"$builddir/zkcli" -q -server "$(address_of 2)" get /etc/db &&
+	test_fails_with "Insufficient permission" \
+		"$builddir/zkcli" -q -server "$(address_of 2)" set /nodes/node2/listen.conf other
 EOT
 
 # publish N VERSION
