@@ -207,16 +207,17 @@ test_expect_success 'backup: the archive is private, and only a finished backup 
 EOT
 
 # The proxy logs each request that has a secret or a private mode, in the order of the server.
+# A create also names its parent, so the longest path counts.
 cat >order.py <<\END
 import re, sys
 from proxy import frames, listen, serve
 
 def requests(source):
     for frame in frames(source):
-        if path := re.search(rb"/etc[a-z/]*", frame):
+        if paths := re.findall(rb"/etc[a-z/]*", frame):
             for word in "mode=0600", "mode=0700", "SECRET":
                 if word.encode() in frame:
-                    print(path[0].decode(), word, flush=True)
+                    print(max(paths, key=len).decode(), word, flush=True)
         yield frame
 
 serve(listen(int(sys.argv[1])), int(sys.argv[2]), requests)

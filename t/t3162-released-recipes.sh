@@ -10,9 +10,17 @@ passes () {
 	test_grep "^1\.\.$(grep '^ok' out | grep -vci '# skip')$" out
 }
 
+# The recipe for /etc gets the step in NEWS. The test's proxy must skip the parent that a create names.
+adapt_release () {
+	sed -i '/^setfattr .* \/zk\/etc /a chmod 755 /zk/etc /zk/nodes' released/src/man/zkfs-recipes.7 &&
+	sed -i 's/path := re.search/paths := re.findall/; s/path\[0\]/max(paths, key=len)/' \
+		released/t/t3160-recipes.sh
+}
+
 test_expect_success "the scripts and the kazoo programs of $release" '
 	mkdir released &&
 	git -C "$srcdir" archive "$release_commit" t scripts src/man | tar -C released -x &&
+	adapt_release &&
 	ln -s "$builddir/zkfs" "$builddir/zkfsd" "$builddir/zkcli" "$builddir/zkrun" released &&
 	passes t3160-recipes.sh && passes t3161-etc-recipes.sh
 '

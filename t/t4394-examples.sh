@@ -69,6 +69,7 @@ test_expect_success FUSE 'zkfs(8): Past states, and Changes since a moment' '
 	run_example "Past states" >out &&
 	test_grep "^< good" out &&
 	test_equal good "$(cat zk/app/config)" &&
+	echo newer >zk/app/config &&
 	own handle "echo \"\$*\" >handled; exit 7" &&
 	test_status 7 run_example "Changes since a moment" &&
 	test_equal "CHANGED /app/config" "$(cat handled)" &&
@@ -107,7 +108,7 @@ test_expect_success FUSE,XATTR 'zkfs(8): Protecting secrets' '
 	echo key >key.pem &&
 	run_example "Protecting secrets" &&
 	unmount zk &&
-	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$server_addr" get /private/key.pem
+	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$server_addr" get /key.pem
 '
 
 test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing, a file that is created again, and the loop' '

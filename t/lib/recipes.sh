@@ -97,7 +97,7 @@ set_up () {
 	start_server && start_proxy proxy &&
 	address=$server_addr &&
 	mount () {
-		mount_zkfs "${6##*/}" "$4" "$5"
+		mount_zkfs "${4##*/}" rw "$3"
 	} &&
 	block setup.sh >setup && . ./setup &&
 	mount_zkfs m2 hard,timeout=4 "$(cat proxy/addr)"
