@@ -10,7 +10,7 @@ test_skip_file_without UTS
 # script N NAME: that program of the page, with the paths of node N.
 script () {
 	recipe "$2" |
-	sed "s|/zk\\>|$TEST_WORK/m$1|g"
+	sed "s|/etc/zkfs/login.auth|$TEST_WORK/auth|; s|/zk\\>|$TEST_WORK/m$1|g"
 }
 
 # start_node N: with the options that zkfs-init writes.

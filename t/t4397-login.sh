@@ -66,6 +66,14 @@ test_expect_success 'a second mount on a node has the login too, and serves othe
 	at zk2 umount /mnt
 '
 
+test_expect_success 'a mount that may not read the login works without it' - <<\EOT
+	at zk2 "cd / && chmod 0 /etc/zkfs/login.auth && setpriv --bounding-set -dac_override,-dac_read_search \
+		zkfs zk1,zk2,zk3 /mnt 2>/said && chmod 600 /etc/zkfs/login.auth" &&
+	at zk2 "grep 'without that login' /said && grep public /mnt/public" &&
+	test_fails_with "Permission denied" at zk2 cat /mnt/key &&
+	at zk2 umount /mnt
+EOT
+
 test_expect_success 'a client reads private files only if it is given the login' - <<\EOT
 	provide zk4 && admin "zkfs-init --client app && zkfs-init --client trusted" &&
 	install_folder clients/app zk4 && wait_for 20 "at zk4 grep public /zk/public" &&
@@ -114,6 +122,13 @@ test_expect_success 'a client with the login is shut out when its certificate is
 	admin "$(example "Revoke a certificate" | sed s,/app/,/trusted/,)" &&
 	operate "Revoke a certificate" 2 &&
 	test_fails_with revoked admin "cd clients/trusted && zkcli -q -timeout 2000 -server zk1 get /key"
+EOT
+
+test_expect_success XATTR "the recipe for /etc admits the login, but not the node's certificate" - <<\EOT
+	at zk2 "$(recipe etc.sh)" &&
+	at zk2 "echo public >/zk/etc/conf && umask 077 && echo secret >/zk/etc/key" &&
+	at zk3 "sync /zk/etc && grep secret /zk/etc/key && $nobody grep public /zk/etc/conf" &&
+	test_fails_with "$REFUSED" at zk2 "$nobody zkcli -q get /etc/key"
 EOT
 
 test_expect_success 'an open ensemble protects private files too' - <<\EOT
