@@ -201,8 +201,17 @@ test_expect_success VIM 'where new files are protected, only a more private mode
 	sed -i s/old/newer/ private/renamed && acl_is owner:cdrwa,anyone:r private/renamed &&
 	! grep 'fewer readers' private.log &&
 	echo 'put("private/draft", 0o600), os.rename("private/draft", "private/closed")' | one_process &&
-	chmod 644 private/closed && acl_is owner:cdrwa private/closed &&
-	test_grep '/closed: .*fewer readers' private.log
+	acl_is owner:cdrwa private/closed &&
+	chmod 644 private/closed && acl_is anyone:r,owner:cdrwa private/closed
+EOT
+
+test_expect_success 'without a login, such a mode keeps the default ACL' - <<\EOT
+	mount_zkfs local acl=ip:127.0.0.1:cdrwa &&
+	new_file /drafted world:anyone:cdrwa && new_file /rotated world:anyone:cdrwa && sync local &&
+	echo 'put("local/draft", 0o600), os.rename("local/draft", "local/drafted")' | one_process &&
+	install -m 600 newer local/rotated &&
+	acl_is ip:127.0.0.1:cdrwa local/drafted && acl_is ip:127.0.0.1:cdrwa local/rotated &&
+	test_equal 2 "$(grep -c 'fewer readers' local.log)"
 EOT
 
 test_expect_success 'the ACL of the directory adds no permission to an edited file' - <<\EOT

@@ -79,7 +79,9 @@ test_expect_success 'a mode, an owner, a link and the time of a file are stored'
 	test_equal '775 666' "$(stat -c %a own/chosen/group own/chosen/wide | xargs)" &&
 	test_equal "$(printf '/chosen/%s\n' dated group link owned wide | xargs)" "$(marked /chosen)" &&
 	(umask 002 && mkdir a/chosen/later && chmod 775 a/chosen/later) &&
-	test_equal 775 "$(stat -c %a a/chosen/later)"
+	(umask 002 && "$PYTHON" -c 'import os; d = "a/chosen/team"
+os.mkdir(d, 0o755), os.chmod(d, 0o775), os.chown(d, -1, 5)') &&
+	test_equal '775 775' "$(stat -c %a a/chosen/later a/chosen/team | xargs)"
 EOT
 
 test_expect_success 'fmode and dmode apply to new files unless they let more users read or write' - <<\EOT

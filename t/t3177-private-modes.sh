@@ -148,6 +148,53 @@ test_expect_success 'a private file goes to the first of several logins, also at
 	chmod 755 two/top/own && acl_is anyone:cdrwa two/top/own two/top/own/f
 EOT
 
+test_expect_success 'a private mode protects a file that only fmode has shown as private' - <<\EOT
+	mount_for_now strict "authfile=$PWD/login,fmode=0600" && echo old >strict/hardened &&
+	cp -p a/key strict/hardened && acl_is owner:cdrwa strict/hardened
+EOT
+
+test_expect_success RSYNC 'a new secret does not inherit the open ACL of an old private file' - <<\EOT
+	(umask 077 && touch anonymous/rotated anonymous/synced) && sync a &&
+	install -m 600 a/key a/rotated && rsync -a a/key a/synced &&
+	acl_is owner:cdrwa a/rotated a/synced
+EOT
+
+test_expect_success 'a mount below a private directory opens nothing' - <<\EOT
+	mkdir -p a/tenant/root/sub && touch a/tenant/root/f a/tenant/root/sub/f &&
+	mount_for_now below "authfile=$PWD/login" "$server_addr/tenant/root" && ls -lR below &&
+	chmod 700 a/tenant && mv below/f below/g && mv below/sub below/moved && chmod 755 below &&
+	acl_is owner:cdrwa below below/g below/moved/f
+EOT
+
+test_expect_success 'a file follows the mode that its directory has at the commit' - <<\EOT
+	mount_for_now given "authfile=$PWD/login,acl=world:anyone:cdrwa" &&
+	for mount in a given
+	do
+		mkdir $mount/late-$mount && sync b &&
+		{ echo secret && chmod 700 b/late-$mount; } >$mount/late-$mount/closed &&
+		acl_is owner:cdrwa $mount/late-$mount/closed &&
+		{ echo text && chmod 755 b/late-$mount; } >$mount/late-$mount/open &&
+		acl_is anyone:cdrwa $mount/late-$mount/open || return 1
+	done
+EOT
+
+test_expect_success "another password of the login's name does not lock the mount out" - <<\EOT
+	cli create /namesake value world:anyone:cdrwa,digest:owner:aGFzaA==:cdrwa && sync a &&
+	chmod 600 a/namesake && test_equal value "$(cli get /namesake)" &&
+	chmod 644 a/namesake && acl_is anyone:cdrwa,owner:cdrwa a/namesake
+EOT
+
+test_expect_success 'a file that was prepared in a protected directory stays protected' - <<\EOT
+	cli create /vault '' auth::cdrwa && cli create /vault/f && echo public >a/exposed && sync a &&
+	"$PYTHON" -c 'import os; open("a/vault/new", "w").close(); os.rename("a/vault/new", "a/exposed")' &&
+	acl_is owner:cdrwa a/exposed
+EOT
+
+test_expect_success 'replaceId fails where a hidden digest may be the old one' - <<\EOT
+	cli create /hashed value auth::rw &&
+	test_fails_with permission cli replaceId /hashed digest:owner:aGFzaA== digest:new:aGFzaA==
+EOT
+
 if test "$TEST_SERVER" = zkfsd
 then
 	test_expect_success 'the past shows a protected file as private' - <<-\EOT

@@ -282,8 +282,10 @@ static void choose_acls(struct store *store, const struct znode *znode, bool set
 	bool was_narrowed = znode->attrs.narrowing.world_perms;
 	bool has_private_mode = attrs_are_private(&store->attrs);
 
-	store->is_private = sets_mode ? has_private_mode || privacy_is_inside(fs, path_of(store))
-				      : was_narrowed;
+	store->is_private =
+		sets_mode ? has_private_mode || privacy_is_inside(fs, path_of(store)) ||
+				    privacy_has_unknown_cause(fs, path_of(store), &znode->attrs)
+			  : was_narrowed;
 	store->acls = privacy_apply(fs->options, holder, &znode->acl.list, &store->attrs,
 				    store->is_private,
 				    (int32_t)((uint32_t)znode->stat.aversion + 1), &store->memory);

@@ -39,6 +39,28 @@ void birth_move(struct birth *birth, struct birth *ret_birth)
 
 /* ---- the ACL ---- */
 
+/* A protected directory is never narrowed, so only those above it can tell. */
+static void take_dir(struct birth *birth, const char *dir_path, const struct attrs *of_dir)
+{
+	birth->is_dir_narrowed = of_dir->narrowing.world_perms;
+	birth->is_inside =
+		birth->is_dir_narrowed || attrs_are_private(of_dir) ||
+		(of_dir->is_protected && privacy_is_inside(birth->fs, bytes_of_text(dir_path)));
+}
+
+static bool depends_on_dir(const struct birth *birth)
+{
+	return birth->is_inherited ||
+	       (identity_entry(&birth->fs->identity) && !birth->is_dir_hidden);
+}
+
+static bool is_private(const struct birth *birth)
+{
+	if (birth->keeps_acl && !birth->attrs.narrowing.world_perms)
+		return birth->is_dir_narrowed;
+	return birth->is_inside || attrs_are_private(&birth->attrs);
+}
+
 /* Use acls, which attrs.narrowing describes, with the present attributes. */
 static void compose(struct birth *birth, const struct zk_acls *acls)
 {
@@ -46,8 +68,6 @@ static void compose(struct birth *birth, const struct zk_acls *acls)
 	int32_t world_perms = protect_perms_of_world(acls);
 	const struct zk_acl world = {world_perms | ZK_PERM_ADMIN, bytes_of_text("world"),
 				     bytes_of_text("anyone")};
-	bool is_private = birth->keeps_acl ? birth->attrs.narrowing.world_perms
-					   : birth->is_inside || attrs_are_private(&birth->attrs);
 	struct buf memory;
 
 	/*
@@ -57,8 +77,8 @@ static void compose(struct birth *birth, const struct zk_acls *acls)
 	    (world_perms & ZK_PERM_READ) && (world_perms & ZK_PERM_WRITE))
 		holder = &world;
 	buf_init(&memory, SIZE_MAX);
-	birth->acls = privacy_apply(birth->fs->options, holder, acls, &birth->attrs, is_private, 0,
-				    &memory);
+	birth->acls = privacy_apply(birth->fs->options, holder, acls, &birth->attrs,
+				    is_private(birth), 0, &memory);
 	buf_release(&birth->memory);
 	birth->memory = memory;
 }
@@ -114,7 +134,6 @@ static int inherit(struct birth *birth, const char *dir_path, const struct zk_ac
 	}
 	birth->attrs.narrowing =
 		acls.count == of_dir->count ? dir_attrs->narrowing : (struct narrowing){0};
-	birth->is_inside |= birth->attrs.narrowing.world_perms != 0;
 	acls = empower(fs->options, &acls, &empowered);
 	compose(birth, &acls);
 	birth->is_inherited = true;
@@ -159,8 +178,8 @@ static void take_attrs(struct birth *birth, const struct attrs *wanted, bool is_
 		birth->attrs = attrs_after(&birth->attrs, wanted, wanted->type, options);
 }
 
-int birth_in_dir(struct birth *birth, const struct znode *dir, struct bytes path,
-		 const struct viewer *caller, mode_t mode)
+int birth_in_dir(struct birth *birth, const struct znode *dir, const struct viewer *caller,
+		 mode_t mode)
 {
 	const struct fs_options *options = birth->fs->options;
 	struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, options);
@@ -180,6 +199,8 @@ int birth_in_dir(struct birth *birth, const struct znode *dir, struct bytes path
 	birth->dir_czxid = dir->acl.czxid;
 	birth->dir_aversion = dir->acl.aversion;
 	birth->must_read = dir->attrs.type == ATTRS_LINK; /* see fs/core/root.h */
+	birth->is_dir_hidden = dir->acl.is_refused;
+	take_dir(birth, dir->path, &dir->attrs);
 	if (options->has_acl)
 		compose(birth, &birth->acls);
 	else
@@ -193,7 +214,6 @@ int birth_in_dir(struct birth *birth, const struct znode *dir, struct bytes path
 		is_from_umask(&wanted, birth->asked_mode, caller->umask) &&
 			!(shown & ~wanted.mode & 0666) &&
 			(shown == attrs_usual_mode(wanted.type) || !(dir->attrs.has & ATTRS_MODE)));
-	birth->is_inside |= privacy_is_inside(birth->fs, path);
 	compose(birth, &birth->acls);
 	return 0;
 }
@@ -224,7 +244,9 @@ void birth_succeed(struct birth *birth, const struct zk_acls *acls, const struct
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
 	usual = privacy_base(&birth->acls, &birth->attrs, &memory);
 	birth->is_successor = true;
-	birth->keeps_acl = attrs_are_private(&wanted) == attrs_are_private(&old_shown);
+	/* Only an editor's save leaves a file open that was private by its mode alone. */
+	birth->keeps_acl = attrs_are_private(&wanted) == attrs_are_private(&old_shown) &&
+			   (keeps_mode || !attrs_are_private(old));
 	birth->attrs.narrowing = old->narrowing;
 	birth->attrs.is_protected = old->is_protected;
 	take_attrs(birth, &wanted,
@@ -252,9 +274,14 @@ static void on_dir_acl(const struct zk_reply *reply, void *data)
 	    root_acl_shows_link(birth->fs, &response))
 		error = ENOENT;
 	(void)attrs_read(&response.acls, response.stat.aversion, &attrs); /* the cache warns */
-	birth->is_inside |= attrs_are_private(&attrs);
-	if (!error || error == EACCES)
-		error = inherit(birth, birth->dir_path, &response.acls, &attrs);
+	if (!error || error == EACCES) {
+		take_dir(birth, birth->dir_path, &attrs);
+		error = 0;
+		if (birth->is_inherited)
+			error = inherit(birth, birth->dir_path, &response.acls, &attrs);
+		else
+			compose(birth, &birth->acls);
+	}
 	birth->then(birth->data, error);
 }
 
@@ -266,7 +293,7 @@ void birth_refresh(struct birth *birth, struct bytes path, void (*then)(void *da
 	int error;
 
 	birth->is_checked = false;
-	if (!birth->is_inherited) {
+	if (!depends_on_dir(birth)) {
 		root_guard(birth->fs, zk_path_parent(path), then, data);
 		return;
 	}
@@ -289,7 +316,7 @@ static bool can_be_checked(const struct birth *birth, struct bytes path, size_t 
 	size_t size = value_size + 2 * bytes_size(path) + bytes_size(birth->acls.encoded) +
 		      ATTRS_ENTRY_SIZE_MAX + bytes_size(fs->identity.entry.id) + HEADERS_SIZE_MAX;
 
-	return birth->is_inherited && !birth->must_read && fs->session_live &&
+	return depends_on_dir(birth) && !birth->must_read && fs->session_live &&
 	       (zk_client_features(client_session(fs->client)) & ZK_FEATURE(CHECK_STAT)) &&
 	       size <= fs_request_size_max(fs);
 }

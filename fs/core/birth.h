@@ -21,10 +21,12 @@ struct birth {
 	struct buf memory;
 	mode_t asked_mode; /* before the umask */
 	bool is_inside;    /* of a private directory: fs/core/privacy.h */
-	bool is_successor; /* it has the ACL of a predecessor */
-	bool keeps_acl;    /* and is as private as that was, so the narrowing stays as it is */
-	bool is_inherited; /* from the directory with this czxid and aversion: */
-	zxid_t dir_czxid;
+	bool is_dir_narrowed;
+	bool is_dir_hidden; /* the session may not read its ACL */
+	bool is_successor;  /* it has the ACL of a predecessor */
+	bool keeps_acl;     /* and is as private as that was, so the narrowing stays as it is */
+	bool is_inherited;
+	zxid_t dir_czxid; /* this and the next: as the cache had them */
 	int32_t dir_aversion;
 	bool is_checked;    /* the server is to compare those */
 	bool must_read;     /* that has failed */
@@ -45,11 +47,11 @@ void birth_release(struct birth *birth); /* a zeroed one is fine */
 void birth_move(struct birth *birth, struct birth *ret_birth);
 
 /*
- * The caller creates path in dir. The mode has its S_IFMT bits, and the umask is not applied yet.
- * 0, or EACCES if the ACL of dir can't be inherited because the server hides it.
+ * The caller creates something in dir. The mode has its S_IFMT bits, and the umask is not applied
+ * yet. 0, or EACCES if the ACL of dir can't be inherited because the server hides it.
  */
-int birth_in_dir(struct birth *birth, const struct znode *dir, struct bytes path,
-		 const struct viewer *caller, mode_t mode);
+int birth_in_dir(struct birth *birth, const struct znode *dir, const struct viewer *caller,
+		 mode_t mode);
 
 /* Change the attributes, as chmod, chown and utimensat do. */
 void birth_change(struct birth *birth, const struct attrs *change);
@@ -62,7 +64,7 @@ void birth_succeed(struct birth *birth, const struct zk_acls *acls, const struct
 		   bool keeps_mode);
 
 /*
- * Inherit the ACL again, from the server. then gets 0 or an errno. If nothing is inherited, this is
+ * Read the directory's ACL again. then gets 0 or an errno. If nothing depends on it, this is
  * root_guard (fs/core/root.h). birth must stay in place until then.
  */
 void birth_refresh(struct birth *birth, struct bytes path, void (*then)(void *data, int error),

@@ -126,13 +126,31 @@ void identity_ask(struct fs *fs)
 
 /* ---- the session in an ACL ---- */
 
-bool identity_has_user(const struct fs_options *options, const struct zk_acl *acl)
+/* These are the values of digestAlg. */
+static bool is_digest_of(const char *login, struct bytes id)
+{
+	const EVP_MD *algorithms[] = {EVP_sha1(), EVP_sha256(), EVP_sha3_256()};
+	bool matches = false;
+	struct buf own;
+
+	buf_init(&own, SIZE_MAX); /* an option bounds it */
+	for (size_t i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]) && !matches; i++) {
+		buf_reset(&own);
+		matches = zk_digest_append(&own, bytes_of_text(login), algorithms[i]) &&
+			  bytes_equal(buf_bytes(&own), id);
+	}
+	buf_release(&own);
+	return matches;
+}
+
+bool identity_is_own(const struct fs_options *options, const struct zk_acl *acl)
 {
 	for (size_t i = 0; i < options->auth_count; i++) {
 		const char *login = digest_login(options->auths[i]);
 
 		if (login && bytes_equal_text(acl->scheme, "digest") &&
-		    bytes_begins_with(acl->id, bytes_of(login, strcspn(login, ":") + 1)))
+		    bytes_begins_with(acl->id, bytes_of(login, strcspn(login, ":") + 1)) &&
+		    (protect_entry_is_masked(acl) || is_digest_of(login, acl->id)))
 			return true;
 	}
 	return false;
@@ -144,7 +162,7 @@ struct own_perms identity_perms(const struct fs_options *options, const struct z
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (bytes_equal_text(acl.scheme, "auth") || identity_has_user(options, &acl))
+		if (bytes_equal_text(acl.scheme, "auth") || identity_is_own(options, &acl))
 			perms.certain |= acl.perms;
 		else if (!bytes_equal_text(acl.scheme, "digest"))
 			perms.possible |= acl.perms;
@@ -162,7 +180,7 @@ struct zk_acls identity_copy_acls(const struct fs_options *options, const struct
 
 	buf_reset(memory);
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (protect_entry_is_masked(&acl) && !identity_has_user(options, &acl))
+		if (protect_entry_is_masked(&acl) && !identity_is_own(options, &acl))
 			continue;
 		if (protect_entry_is_masked(&acl))
 			acl = auth_entry(acl.perms);

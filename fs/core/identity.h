@@ -30,8 +30,10 @@ static inline const struct zk_acl *identity_entry(const struct identity *identit
 	return identity->entry.perms ? &identity->entry : NULL;
 }
 
-/* Return whether the entry is the digest, masked or not, of a user as whom the mount logs in. */
-bool identity_has_user(const struct fs_options *options, const struct zk_acl *acl);
+/*
+ * Return whether the entry is the digest of one of the mount's logins. A masked one counts by name.
+ */
+bool identity_is_own(const struct fs_options *options, const struct zk_acl *acl);
 
 /* What an ACL permits this session. Only the server knows its identities other than digests. */
 struct own_perms {

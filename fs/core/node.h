@@ -73,11 +73,12 @@ struct create_mode {
 /* The caller that has created a znode through this mount. */
 struct creator {
 	struct viewer caller;
-	zxid_t czxid;      /* 0: there is no such caller */
-	int32_t aversion;  /* the last one that is known to have the first permissions */
-	bool is_default;   /* a file has the default ACL and lifetime: see fs/names/edit.h */
-	bool is_successor; /* it has those of a predecessor */
-	bool is_mkstemp;   /* it was created as mkstemp(3) does: see fs/file/temporary.h */
+	zxid_t czxid;         /* 0: there is no such caller */
+	int32_t aversion;     /* the last one that is known to have the first permissions */
+	bool is_default;      /* a file has the default ACL and lifetime: see fs/names/edit.h */
+	bool is_successor;    /* it has those of a predecessor */
+	bool has_group_write; /* of a directory: stored only if it gets another group */
+	bool is_mkstemp;      /* it was created as mkstemp(3) does: see fs/file/temporary.h */
 };
 
 /* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */

@@ -44,6 +44,12 @@ bool privacy_is_inside(const struct fs *fs, struct bytes path)
 	return false;
 }
 
+bool privacy_has_unknown_cause(const struct fs *fs, struct bytes path, const struct attrs *attrs)
+{
+	return attrs->narrowing.world_perms && !attrs_are_private(attrs) &&
+	       !privacy_is_inside(fs, path);
+}
+
 struct zk_acls privacy_base(const struct zk_acls *acls, const struct attrs *attrs,
 			    struct buf *memory)
 {
@@ -63,13 +69,13 @@ struct zk_acls privacy_base(const struct zk_acls *acls, const struct attrs *attr
 	return acls_of(&base);
 }
 
-/* The holder "auth" is a mount's only digest, so the user's name identifies it. */
+/* The holder "auth" stands for the mount's digest. */
 static bool is_holder(const struct fs_options *options, const struct zk_acl *holder,
 		      const struct zk_acl *acl)
 {
 	if (acl->perms != holder->perms)
 		return false;
-	if (bytes_equal_text(holder->scheme, "auth") && identity_has_user(options, acl))
+	if (bytes_equal_text(holder->scheme, "auth") && identity_is_own(options, acl))
 		return true;
 	return bytes_equal(acl->scheme, holder->scheme) && bytes_equal(acl->id, holder->id);
 }
@@ -106,7 +112,7 @@ static bool changes_holder(const struct fs_options *options, const struct zk_acl
 
 	return narrowing->has_added && zk_acls_next(acls, &at, &first) &&
 	       !is_holder(options, holder, &first) &&
-	       (is_world(&first) || identity_has_user(options, &first));
+	       (is_world(&first) || identity_is_own(options, &first));
 }
 
 struct zk_acls privacy_apply(const struct fs_options *options, const struct zk_acl *holder,
@@ -137,11 +143,9 @@ struct zk_acls privacy_apply(const struct fs_options *options, const struct zk_a
 	return result;
 }
 
-struct zk_acls privacy_for_move(const struct fs *fs, struct bytes path, const struct zk_acls *acls,
+struct zk_acls privacy_for_move(const struct fs *fs, bool is_inside, const struct zk_acls *acls,
 				struct attrs *attrs, bool sets_mode, struct buf *memory)
 {
-	bool is_inside = privacy_is_inside(fs, path);
-
 	return privacy_apply(fs->options,
 			     is_inside || sets_mode ? identity_entry(&fs->identity) : NULL, acls,
 			     attrs, is_inside || attrs_are_private(attrs), 0, memory);

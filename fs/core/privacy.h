@@ -19,6 +19,11 @@
 
 /* Return whether a directory above path has a private mode, as far as the cache knows. */
 bool privacy_is_inside(const struct fs *fs, struct bytes path);
+/*
+ * Return whether a znode is narrowed although neither its mode nor a known directory explains that.
+ * The cause may be above the root, where no notice tells of it, so the narrowing must stay.
+ */
+bool privacy_has_unknown_cause(const struct fs *fs, struct bytes path, const struct attrs *attrs);
 
 /*
  * In the following, attrs->narrowing describes acls. The results point into memory, which is
@@ -38,10 +43,10 @@ struct zk_acls privacy_apply(const struct fs_options *options, const struct zk_a
 			     int32_t aversion, struct buf *memory);
 
 /*
- * The same for a znode that a rename is about to create at path. Unless sets_mode, only a private
- * directory narrows an ACL that is not narrowed yet.
+ * The same for a znode that a rename is about to create. Unless sets_mode, only a private directory
+ * narrows an ACL that is not narrowed yet.
  */
-struct zk_acls privacy_for_move(const struct fs *fs, struct bytes path, const struct zk_acls *acls,
+struct zk_acls privacy_for_move(const struct fs *fs, bool is_inside, const struct zk_acls *acls,
 				struct attrs *attrs, bool sets_mode, struct buf *memory);
 
 #endif

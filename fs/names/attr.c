@@ -343,8 +343,11 @@ static bool is_unchosen_mode(struct request *request, struct node *node, mode_t 
 		return mode == 0775 && !node->attrs.has && node_is_created_by(node, caller);
 	if (mode == attrs_usual_mode(ATTRS_FILE) || mode != shown_to_caller(request, node).mode)
 		return false;
-	return is_own_successor(node, caller) ||
-	       (!node->attrs.has && file_is_written_by(node, caller));
+	if (is_own_successor(node, caller))
+		return true;
+	/* A mode that only fmode makes private has not protected the file yet. */
+	return !node->attrs.has && (node->attrs.is_protected || (mode & S_IROTH)) &&
+	       file_is_written_by(node, caller);
 }
 
 static void change_attrs(struct request *request, struct node *node, const struct attrs *change)
@@ -370,8 +373,13 @@ static void set_attrs(struct request *request, struct node *node, struct attrs c
 		request_reply_error(request, EPERM);
 		return;
 	}
-	if ((change.has & ATTRS_MODE) && is_unchosen_mode(request, node, change.mode))
+	if ((change.has & ATTRS_MODE) && is_unchosen_mode(request, node, change.mode)) {
 		change.has &= ~(unsigned)ATTRS_MODE;
+		node->creator.has_group_write = node_is_dir(node);
+	} else if (node->creator.has_group_write && !node->attrs.has &&
+		   !(change.has & ATTRS_MODE) && (change.has & ATTRS_GID)) {
+		attrs_merge(&change, &(struct attrs){.has = ATTRS_MODE, .mode = 0775});
+	}
 	if (node->kind == NODE_DATA || !change.has) {
 		attr_get(request, node);
 	} else if (temporary_may_defer(request->fs, node, &request->caller, &change)) {

@@ -170,6 +170,8 @@ static void copy_source(struct linking *linking, const struct znode *znode)
 {
 	const struct predecessor *old =
 		edit_find(linking->request, linking->to_dir, to_path(linking));
+	bool is_inside = privacy_is_inside(linking->fs, to_path(linking)) ||
+			 privacy_has_unknown_cause(linking->fs, from_path(linking), &znode->attrs);
 	struct zk_acls acls;
 	struct buf memory;
 
@@ -178,8 +180,8 @@ static void copy_source(struct linking *linking, const struct znode *znode)
 			  "a program has given its name to another file, which has more readers");
 	attrs_stamp_new(&linking->attrs, to_path(linking), znode->value->size, 0);
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
-	acls = privacy_for_move(linking->fs, to_path(linking), &znode->acl.list, &linking->attrs,
-				false, &memory);
+	acls = privacy_for_move(linking->fs, is_inside, &znode->acl.list, &linking->attrs, false,
+				&memory);
 	submit(linking, value_data(znode->value), &acls);
 	buf_release(&memory);
 }

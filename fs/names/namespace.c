@@ -278,8 +278,7 @@ static void on_dir_of_birth(void *data, int32_t code, int error, struct znode *z
 	struct op *op = data;
 
 	if (!error)
-		error = birth_in_dir(&op->birth, znode, op_path(op), &op->request->caller,
-				     op->file_mode);
+		error = birth_in_dir(&op->birth, znode, &op->request->caller, op->file_mode);
 	on_birth_prepared(op, error);
 }
 

@@ -213,9 +213,12 @@ static void compose(struct renaming *renaming, const struct zk_acls *acls,
 		drop_needless_attrs(renaming);
 	attrs_stamp_new(attrs, to_path(renaming), renaming->value->size, 0);
 	buf_init(&memory, SIZE_MAX); /* replies bound it */
-	renaming->acls = is_kept ? privacy_apply(fs->options, NULL, acls, attrs, true, 0, &memory)
-				 : privacy_for_move(fs, to_path(renaming), acls, attrs,
-						    acls != &renaming->acls, &memory);
+	renaming->acls =
+		is_kept ? privacy_apply(fs->options, NULL, acls, attrs, true, 0, &memory)
+			: privacy_for_move(fs,
+					   renaming->stays_closed ||
+						   privacy_is_inside(fs, to_path(renaming)),
+					   acls, attrs, acls != &renaming->acls, &memory);
 	buf_release(&renaming->acl_memory);
 	renaming->acl_memory = memory;
 }
@@ -238,7 +241,10 @@ static bool keeps_narrowing(const struct renaming *renaming, const struct predec
 
 	if (renaming->attrs.has && attrs_are_private(&source) != attrs_are_private(&target))
 		return false;
-	if (!renaming->attrs.has && attrs_are_private(&old->attrs))
+	/* With a time of its own, as from rsync -a, the value is another file's. */
+	if (attrs_are_private(&old->attrs) &&
+	    (!renaming->attrs.has ||
+	     (edit_is_temporary(renaming->moved) && (renaming->attrs.has & ATTRS_MTIME))))
 		return false;
 	return edit_is_temporary(renaming->moved) || !renaming->attrs.narrowing.world_perms ||
 	       !protect_is_public(&old->acls);
@@ -307,11 +313,20 @@ static void on_data_target(void *data, int32_t code, int error, struct znode *zn
 		rename_submit(renaming);
 }
 
+/* Whoever has prepared a file there, and has left it private, relies on that directory. */
+static bool leaves_protected_dir(const struct renaming *renaming)
+{
+	struct attrs shown = shown_of(renaming, &renaming->attrs);
+
+	return renaming->attrs.is_protected && attrs_are_private(&shown) &&
+	       !bytes_equal(zk_path_parent(from_path(renaming)), zk_path_parent(to_path(renaming)));
+}
+
 /* The source's ACL is known, and so is the kind of target. */
 static void choose_acls(struct renaming *renaming)
 {
 	const struct predecessor *old = renaming->replaced;
-	bool is_edit = old && edit_is_temporary(renaming->moved);
+	bool is_edit = old && edit_is_temporary(renaming->moved) && !leaves_protected_dir(renaming);
 
 	if (is_edit && old->acls.count > 0 && renaming->tries == 0)
 		edit_warn_if_exposed(renaming->fs, renaming->to, &old->acls, renaming->from,
@@ -420,6 +435,8 @@ static void take_source_attrs(struct renaming *renaming, const struct znode *zno
 {
 	struct attrs attrs = node_attrs_to_keep(znode, false);
 
+	renaming->stays_closed =
+		privacy_has_unknown_cause(renaming->fs, from_path(renaming), &znode->attrs);
 	renaming->has_stored_time =
 		attrs_mtime_holds(&znode->attrs, from_path(renaming), &znode->stat, false);
 	if (edit_is_temporary(renaming->moved) && !renaming->has_stored_time)

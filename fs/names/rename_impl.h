@@ -37,6 +37,7 @@ struct renaming {
 	struct buf acl_memory;
 	struct zk_acls acls;       /* the source's; then those to create the target with */
 	struct attrs attrs;        /* the source's; then the target's */
+	bool stays_closed;         /* privacy_has_unknown_cause, of the source */
 	bool has_stored_time;      /* the source's mtime is not just that of its znode */
 	zxid_t set_mzxid;          /* of the target, after a setData; 0: none, or not known */
 	int32_t set_aversion;      /* with set_mzxid */

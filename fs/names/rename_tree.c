@@ -337,7 +337,10 @@ static bool has_private_ancestor(const struct subtree_item *item)
 static struct zk_acls acls_to_keep(const struct step *step, struct attrs *attrs, struct buf *memory)
 {
 	const struct fs *fs = step->fs;
-	bool is_inside = privacy_is_inside(fs, bytes_of_text(step->move->to));
+	const struct attrs top = attrs_to_keep(
+		list_item(step->move->subtree->items.next, struct subtree_item, link));
+	bool is_inside = privacy_is_inside(fs, bytes_of_text(step->move->to)) ||
+			 privacy_has_unknown_cause(fs, bytes_of_text(step->move->from), &top);
 	bool stays_narrowed = attrs->narrowing.world_perms &&
 			      (attrs_are_private(attrs) || has_private_ancestor(step->item));
 

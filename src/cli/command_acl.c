@@ -285,6 +285,20 @@ static bool write_replaced(const struct replacement *replacement, const struct z
 	return is_found;
 }
 
+/* Without the admin permission, a digest is shown as "user:x". */
+static bool may_hide(const struct zk_acls *acls, const struct zk_acl *identity)
+{
+	struct zk_acl acl;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);)
+		if (bytes_equal_text(acl.scheme, "digest") &&
+		    bytes_equal(acl.scheme, identity->scheme) &&
+		    bytes_ends_with(acl.id, bytes_of_text(":x")) &&
+		    bytes_begins_with(identity->id, bytes_of(acl.id.data, bytes_size(acl.id) - 1)))
+			return true;
+	return false;
+}
+
 static int32_t replace_identity(struct shell *shell, struct bytes whole,
 				const struct replacement *replacement, struct answer *answer)
 {
@@ -297,6 +311,8 @@ static int32_t replace_identity(struct shell *shell, struct bytes whole,
 	zk_get_acl_response_read(&answer->body, &old);
 	if (answer->body.error)
 		return answer->code = ZK_MARSHALLINGERROR;
+	if (may_hide(&old.acls, &replacement->old))
+		return answer->code = ZK_NOAUTH;
 	buf_init(&encoded, SIZE_MAX); /* the command and the reply bound it */
 	if (write_replaced(replacement, &old.acls, &encoded)) {
 		struct zk_acls acls = {old.acls.count, buf_bytes(&encoded)};
