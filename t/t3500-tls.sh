@@ -70,4 +70,26 @@ test_expect_success SASL 'a refused or missing SASL login is named' - <<\EOT
 		-o "tls,$ca,cert=tls/alice.pem" "$secure" not
 EOT
 
+# owner_of_secret OPTIONS: the ACL of a private file that such a mount has created.
+owner_of_secret () {
+	mount_zkfs secret "tls,$ca,cert=tls/alice.pem$1" "$secure" && (umask 077 && : >secret/key) &&
+	getfattr --only-values -n user.zk.acl secret/key | sed -E 's/^(digest:[a-z]*):[^:]*/\1/' &&
+	rm secret/key && umount_zkfs secret
+}
+
+test_expect_success SASL,XATTR 'private files belong to a user, and not to a certificate or a host' - <<\EOT
+	echo "Server { $module required user_bob=\"right\" \"user_host/web1\"=\"right\"; };" >server.jaas &&
+	echo "Client { $module required username=\"bob\" password=\"right\"; };" >user.jaas &&
+	sed s,bob,host/web1, user.jaas >host.jaas &&
+	free_port && secure=127.0.0.1:$ret_port &&
+	start_zkfsd logins secureClientPort=$ret_port "$(tls_lines)" \
+		"java.security.auth.login.config=$TEST_WORK/server.jaas" \
+		authProvider.1=org.apache.zookeeper.server.auth.SASLAuthenticationProvider &&
+	for row in =world:anyone ,sasl,jaas=host.jaas=world:anyone ,sasl,jaas=user.jaas=sasl:bob \
+		,auth=digest:carol:word=digest:carol
+	do
+		owner_of_secret "${row%=*}" >acl && test_equal "${row##*=}:cdrwa" "$(cat acl)" || return 1
+	done
+EOT
+
 test_done

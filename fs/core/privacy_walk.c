@@ -36,7 +36,7 @@ struct visit {
 	int tries;
 };
 
-static void read_acl(struct visit *visit);
+static int read_acl(struct visit *visit);
 
 static struct bytes path_of(const struct visit *visit)
 {
@@ -83,6 +83,12 @@ static void finish(struct walk *walk)
 	free(walk);
 }
 
+/* Only a refusal leaves hope for the other znodes. */
+static bool may_go_on(const struct walk *walk)
+{
+	return !walk->error || walk->error == EACCES;
+}
+
 static void note_error(const struct visit *visit, int error)
 {
 	struct walk *walk = visit->walk;
@@ -93,37 +99,44 @@ static void note_error(const struct visit *visit, int error)
 			  "mode of %s: %s; to try again, give that a private mode%s",
 			  visit->path, walk->path, strerror(error),
 			  walk->narrows ? " once more" : ", and then the wider one");
-	if (!walk->error || walk->error == EACCES)
+	if (may_go_on(walk))
 		walk->error = error;
 }
 
-/*
- * A submit that fails ends its visit at once, so the walk counts as one more while it starts any.
- */
+static int submit(struct visit *visit, struct zk_request *request, zk_client_on_reply *on_reply)
+{
+	return -client_submit(visit->walk->fs->client, request, on_reply, visit, &visit->id);
+}
+
 static void end_visit(struct visit *visit, int error)
 {
 	struct walk *walk = visit->walk;
-	struct list *next;
 
 	if (error && error != ENOENT)
 		note_error(visit, error);
 	visit_free(visit);
-	while ((!walk->error || walk->error == EACCES) && walk->visit_count <= VISITS_MAX &&
-	       (next = list_first(&walk->waiting))) {
-		list_remove(next);
+	walk->visit_count--;
+	while (may_go_on(walk) && walk->visit_count < VISITS_MAX &&
+	       !list_is_empty(&walk->waiting)) {
+		struct visit *next = list_item(walk->waiting.next, struct visit, link);
+
+		error = read_acl(next);
+		if (error) {
+			note_error(next, error);
+			break;
+		}
+		list_remove(&next->link);
 		walk->visit_count++;
-		read_acl(list_item(next, struct visit, link));
 	}
-	if (--walk->visit_count == 0)
+	if (walk->visit_count == 0)
 		finish(walk);
 }
 
-static void submit(struct visit *visit, struct zk_request *request, zk_client_on_reply *on_reply)
+/* The visit goes on if its next request was submitted. */
+static void end_if_failed(struct visit *visit, int error)
 {
-	int error = client_submit(visit->walk->fs->client, request, on_reply, visit, &visit->id);
-
 	if (error)
-		end_visit(visit, -error);
+		end_visit(visit, error);
 }
 
 static bool is_late(struct visit *visit, const struct zk_reply *reply)
@@ -169,7 +182,7 @@ static void descend(struct visit *visit, const struct zk_stat *stat)
 		return;
 	}
 	zk_request_get_children2(&request, path_of(visit), false);
-	submit(visit, &request, on_children);
+	end_if_failed(visit, submit(visit, &request, on_children));
 }
 
 static void on_set(const struct zk_reply *reply, void *data)
@@ -184,7 +197,7 @@ static void on_set(const struct zk_reply *reply, void *data)
 	if ((reply->outcome == ZK_OUTCOME_NOT_SENT || reply->outcome == ZK_OUTCOME_UNKNOWN ||
 	     reply->code == ZK_BADVERSION) &&
 	    ++visit->tries < TRIES_MAX) {
-		read_acl(visit);
+		end_if_failed(visit, read_acl(visit));
 	} else if (error == EACCES) {
 		note_error(visit, error);
 		descend(visit, NULL);
@@ -214,7 +227,7 @@ static bool set_acl(struct visit *visit, const struct zk_get_acl_response *now, 
 		zk_request_set_acl(&request, path_of(visit), &acls, now->stat.aversion);
 		zk_request_expect(&request, path_of(visit), now->stat.czxid);
 		request.connection_bound = true;
-		submit(visit, &request, on_set);
+		end_if_failed(visit, submit(visit, &request, on_set));
 	}
 	buf_release(&memory);
 	return differs;
@@ -243,12 +256,12 @@ static void on_acl(const struct zk_reply *reply, void *data)
 	}
 }
 
-static void read_acl(struct visit *visit)
+static int read_acl(struct visit *visit)
 {
 	struct zk_request request;
 
 	zk_request_get_acl(&request, path_of(visit));
-	submit(visit, &request, on_acl);
+	return submit(visit, &request, on_acl);
 }
 
 void privacy_walk(struct fs *fs, struct bytes path, bool narrows, mode_t old_mode,
