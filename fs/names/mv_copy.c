@@ -26,7 +26,7 @@ struct walk {
 	enum mv_copy_scope scope;
 	struct zk_acls target_acls; /* empty if there is no target */
 	void *memory;
-	struct list dirs; /* the newest is walked first, which keeps them few */
+	struct walked_dir *dir; /* the newest is walked first, which keeps them few */
 	size_t names_size;
 	unsigned visit_count;
 	int error;
@@ -36,7 +36,7 @@ struct walk {
 
 /* A znode whose children are being visited. */
 struct walked_dir {
-	struct list link;
+	struct walked_dir *older;
 	char *path;
 	struct jute_strings names;
 	void *memory;
@@ -111,15 +111,17 @@ static void add_dir(struct walk *walk, const char *path, const struct jute_strin
 	dir->path = mem_strdup(path);
 	dir->memory = mem_dup(names->encoded.data, size);
 	dir->names = (struct jute_strings){names->count, bytes_of(dir->memory, size)};
-	list_init(&dir->link);
-	list_append(&walk->dirs, &dir->link);
+	dir->older = walk->dir;
+	walk->dir = dir;
 	walk->names_size += size;
 }
 
-static void free_dir(struct walk *walk, struct walked_dir *dir)
+static void pop_dir(struct walk *walk)
 {
+	struct walked_dir *dir = walk->dir;
+
 	walk->names_size -= bytes_size(dir->names.encoded);
-	list_remove(&dir->link);
+	walk->dir = dir->older;
 	free(dir->memory);
 	free(dir->path);
 	free(dir);
@@ -228,8 +230,8 @@ static void begin_visit(struct walk *walk, char *path)
 
 static void finish(struct walk *walk)
 {
-	list_for_each_safe (&walk->dirs, at)
-		free_dir(walk, list_item(at, struct walked_dir, link));
+	while (walk->dir)
+		pop_dir(walk);
 	walk->then(walk->data, walk->error ? walk->error : EXDEV);
 	request_drop(walk->request);
 	free(walk->memory);
@@ -243,14 +245,14 @@ static void advance(struct walk *walk)
 	if (walk->request->answered)
 		fail(walk, EINTR);
 	walk->visit_count++; /* a visit that ends at once must not finish the walk */
-	while (!walk->error && walk->visit_count <= VISITS_MAX && !list_is_empty(&walk->dirs)) {
-		struct walked_dir *dir = list_item(walk->dirs.prev, struct walked_dir, link);
+	while (!walk->error && walk->visit_count <= VISITS_MAX && walk->dir) {
+		struct walked_dir *dir = walk->dir;
 		struct bytes name;
 
 		if (jute_strings_next(&dir->names, &dir->at, &name))
 			begin_visit(walk, zk_path_join(bytes_of_text(dir->path), name));
 		else
-			free_dir(walk, dir);
+			pop_dir(walk);
 	}
 	if (--walk->visit_count == 0)
 		finish(walk);
@@ -289,7 +291,6 @@ void mv_copy_check(struct request *request, struct bytes from, struct bytes to,
 			      .scope = scope,
 			      .then = then,
 			      .data = data};
-	list_init(&walk->dirs);
 	request_hold(request);
 	/* The copy inherits this ACL, and no watch reports a setACL. */
 	if (!bytes_equal_text(to, "/"))
