@@ -262,8 +262,8 @@ for options in rw noinotify watch=nodes
 do
 	test_expect_success OWN_MEMORY "$options: the memory returns when the tree is deleted" - <<-\EOT
 		fresh_mount "$options,timeout=30" &&
-		make_tree /doomed 20 500 &&
 		before=$(heap_kib) &&
+		make_tree /doomed 20 500 &&
 		du -s m/doomed &&
 		test $(($(heap_kib) - before)) -gt 10000 &&
 		"$builddir/zkcli" -q -server "$server_addr" deleteall /doomed &&
