@@ -554,7 +554,7 @@ static void init_fs(struct mount *mount)
 	mount->failover = failover_new(fs, &client_options);
 	mount->herd = herd_new(fs);
 	mount->refusal = refusal_new(fs);
-	if (options->stale_ms > 0)
+	if (options->stale_ms > 0 || options->source_kind == FS_SOURCE_CONFIG)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
 	mount->deadline.data = mount;

@@ -26,7 +26,7 @@ struct mount {
 	struct loop loop;
 	struct zk_servers servers;
 	struct zk_servers own_server; /* a node reads from this one without a quorum */
-	struct stale *stale;          /* NULL without the option */
+	struct stale *stale;          /* NULL without the option, except on a node */
 	struct home *home;
 	struct failover *failover;
 	struct memory *memory;

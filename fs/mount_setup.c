@@ -28,7 +28,7 @@ static void use_one_shot(struct mount *mount)
 /* With bg or stale, a setup that has lost its server starts again with the next connection. */
 static bool is_setup_over(struct mount *mount, const struct zk_reply *reply)
 {
-	if ((mount->parts->options->retries_in_background || mount->stale) &&
+	if ((mount->parts->options->retries_in_background || mount->parts->options->stale_ms > 0) &&
 	    (reply->outcome == ZK_OUTCOME_TIMED_OUT || reply->is_stale))
 		mount->setup = SETUP_WAITING;
 	return mount->phase >= MOUNT_CLOSING || mount->setup != SETUP_ASKING;

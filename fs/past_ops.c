@@ -89,7 +89,7 @@ static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static void op_getattr(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
-	const struct old *old = use_old(fuse, nodeid);
+	struct old *old = use_old(fuse, nodeid);
 
 	if (old)
 		at_getattr(begin(fuse), old);

@@ -4,7 +4,7 @@
 #include "fs/core/fs.h"
 
 /*
- * Route the requests for .zkfs/at and .zkfs/since to fs/past/, and all others on to fs_ops. The
+ * Route the requests for .zkfs/at, since and stale to fs/past/, and all others on to fs_ops. The
  * operations that are not replaced here change something, and fs_ops refuses them with EROFS.
  */
 void past_ops_install(struct fuse_lowlevel_ops *ops);

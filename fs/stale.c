@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "fs/events/change.h"
+#include "fs/past/latest_ask.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/word.h"
@@ -44,9 +45,28 @@ struct stale {
 	struct poll polls[ZK_SERVERS_MAX];
 };
 
+static bool has_option(const struct stale *stale)
+{
+	return stale->fs->options->stale_ms > 0;
+}
+
+/* Without the option, it must end before the requests that a silent server has left time out. */
 static msec_t grace_ms(const struct fs_options *options)
 {
-	return msec_min(STALE_GRACE_MS, msec_min(options->timeout_ms, options->stale_ms) / 2 + 1);
+	msec_t span_ms = options->stale_ms > 0 ? msec_min(options->timeout_ms, options->stale_ms)
+					       : options->timeout_ms / 2;
+
+	return msec_min(STALE_GRACE_MS, span_ms / 2 + 1);
+}
+
+static void set_cut_off(struct stale *stale, bool is_cut_off)
+{
+	struct fs *fs = stale->fs;
+
+	if (fs->options->source_kind != FS_SOURCE_CONFIG || fs->is_cut_off == is_cut_off)
+		return;
+	fs->is_cut_off = is_cut_off;
+	latest_source_switch(fs->past->latest);
 }
 
 /* ---- the quorum ---- */
@@ -140,12 +160,16 @@ static void check_connection(struct stale *stale, msec_t now_ms)
 	msec_t heard_ms = zk_client_last_progress(client_session(stale->fs->client));
 
 	if (heard_ms > stale->quiet_ms) {
+		set_cut_off(stale, false);
 		begin_quiet(stale, heard_ms);
 		return;
 	}
 	poll_servers(stale);
-	if (is_overdue(stale, now_ms) && seems_cut_off(stale))
+	if (!is_overdue(stale, now_ms) || !seems_cut_off(stale))
+		return;
+	if (has_option(stale))
 		client_release_reads(stale->fs->client);
+	set_cut_off(stale, true);
 }
 
 /* ---- the standby ---- */
@@ -288,8 +312,13 @@ static void on_timer(uv_timer_t *timer)
 
 	if (stale->state == CONNECTED && now_ms >= next_due_ms(stale))
 		check_connection(stale, now_ms);
-	if (stale->state == WAITING && now_ms >= stale->read_ms)
-		begin_reading(stale);
+	if (stale->state == WAITING && now_ms >= stale->read_ms) {
+		if (has_option(stale))
+			begin_reading(stale);
+		else
+			stale->state = EXPIRED;
+		set_cut_off(stale, true);
+	}
 	if (stale->state == READING && now_ms >= refusal_ms(stale))
 		begin_refusing(stale);
 	if ((stale->state == WAITING || stale->state == READING) && now_ms >= stale->poll_ms)
@@ -305,7 +334,10 @@ static void on_timer(uv_timer_t *timer)
 static void on_turn(struct loop_hook *hook)
 {
 	struct stale *stale = list_item(hook, struct stale, hook);
+	msec_t heard_ms = zk_client_last_progress(client_session(stale->fs->client));
 
+	if (stale->state == CONNECTED && (!awaits_reply(stale) || heard_ms > stale->quiet_ms))
+		set_cut_off(stale, false);
 	if (!awaits_reply(stale)) {
 		stale->quiet_ms = INT64_MAX;
 	} else if (stale->quiet_ms == INT64_MAX) {
@@ -325,6 +357,8 @@ static void begin_waiting(struct stale *stale)
 		stale->polls[i].is_electing = false;
 	stale->read_ms = stale->refuse_ms = stale->lost_ms + grace_ms(stale->fs->options);
 	stale->poll_ms = stale->lost_ms + grace_ms(stale->fs->options) / POLLS_PER_GRACE;
+	if (!has_option(stale))
+		stale->poll_ms = stale->read_ms; /* no state follows that needs the answers */
 }
 
 /* Reads overtake a write only after it has had the time of an election. */
@@ -338,6 +372,8 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 	zxid_t watched = zk_client_watched_zxid(session);
 
 	begin_waiting(stale);
+	if (!has_option(stale))
+		return;
 	if (stale->fs->options->source_kind == FS_SOURCE_CONFIG && may_read_soon(stale, session))
 		stale->read_ms = msec_min(stale->read_ms, stale->lost_ms + STALE_NODE_DELAY_MS);
 	/* The server might have held the connection through a short outage. */
@@ -365,7 +401,7 @@ void stale_session_changed(struct stale *stale, enum zk_client_state state)
 	if (!stale)
 		return;
 	session = client_session(stale->fs->client);
-	if (stale->older_count != zk_client_older(session)->count)
+	if (has_option(stale) && stale->older_count != zk_client_older(session)->count)
 		forget_history(stale);
 	stale->older_count = zk_client_older(session)->count;
 	if (state == ZK_CLIENT_DISCONNECTED) {
@@ -373,6 +409,7 @@ void stale_session_changed(struct stale *stale, enum zk_client_state state)
 	} else if (state != ZK_CLIENT_EXPIRED || stale->fs->options->fails_on_expire) {
 		/* The session has a server, or will never have one again. */
 		stop_serving(stale, CONNECTED);
+		set_cut_off(stale, false);
 	}
 	set_timer(stale);
 }
@@ -387,8 +424,10 @@ void stale_note_recall(struct stale *stale)
 {
 	if (!stale)
 		return;
-	znode_suspend(stale->fs);
+	if (has_option(stale))
+		znode_suspend(stale->fs);
 	begin_waiting(stale);
+	set_cut_off(stale, false);
 	set_timer(stale);
 }
 
@@ -398,7 +437,7 @@ void stale_print_status(const struct stale *stale, struct buf *buf)
 	char since[32];
 	struct tm day;
 
-	if (!stale || stale->state < READING)
+	if (!stale || !has_option(stale) || stale->state < READING)
 		return;
 	/* Monitoring must not take an ordinary election for an outage. */
 	if (stale->state == READING &&
@@ -424,8 +463,10 @@ struct stale *stale_new(struct fs *fs, const struct stale_source *source)
 
 	*stale = (struct stale){.fs = fs, .source = *source, .quiet_ms = INT64_MAX};
 	list_init(&stale->hook.link);
-	if (fs->options->source_kind == FS_SOURCE_CONFIG)
+	if (fs->options->source_kind == FS_SOURCE_CONFIG) {
 		loop_hook_add(fs->loop, &stale->hook, on_turn);
+		latest_source_set_own(fs->past->latest, source->servers, &source->options);
+	}
 	(void)uv_timer_init(&fs->loop->uv, &stale->timer); /* never fails */
 	stale->timer.data = stale;
 	for (size_t i = 0; i < ZK_SERVERS_MAX; i++) {

@@ -34,6 +34,10 @@
  *
  * Locks end with the session, as they do without the option. Their holders notice a lost server
  * because their descriptors wait in READING, and fail in REFUSING (fs/file/file.c).
+ *
+ * A node also runs this without the option, for .zkfs/stale (fs/past/latest_ask.h). WAITING
+ * then lasts STALE_GRACE_MS, EXPIRED follows it, and no connection is given up. With or without the
+ * option, a node sets fs->is_cut_off after WAITING, and while no quorum answers in CONNECTED.
  */
 struct stale;
 
@@ -52,7 +56,7 @@ struct stale_source {
 	void *data;
 };
 
-/* All other functions do nothing with NULL, which stands for a mount without the option. */
+/* All other functions do nothing with NULL, which stands for a mount that needs none. */
 struct stale *stale_new(struct fs *fs, const struct stale_source *source);
 void stale_free(struct stale *stale);
 

@@ -89,7 +89,7 @@ file/
 lock/
 	contender contenders lease lock_lease lock_range lock lock_check lock_holders lock_query
 past/
-	ask old old_answer visit at at_lookup since past
+	ask old latest_ask latest old_answer visit at at_lookup since past
 names/
 	gone attr audience dir edit_warn edit link link_guard link_copy namespace skip mv_copy subtree
 	rename_tree rename_kind rename rename_multi statfs virtual xattr

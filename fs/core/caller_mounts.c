@@ -94,25 +94,36 @@ static bool is_on(const struct mount_table *table, const char *path, dev_t devic
 	return entry && entry->device == device;
 }
 
-bool caller_mounts_have_path(struct caller_mounts *mounts, dev_t device, pid_t thread,
-			     const char *path)
+/* The size of a directory's path as a prefix of others. */
+static size_t prefix_size(const char *dir)
 {
+	if (strcmp(dir, "/") == 0)
+		return 0;
+	return strlen(dir) - (text_ends_with(dir, DROPPED) ? strlen(DROPPED) : 0);
+}
+
+char *caller_mounts_find_path(struct caller_mounts *mounts, dev_t device, pid_t thread,
+			      const char *path)
+{
+	const struct mount_entry *entry;
 	struct mount_table table;
-	bool has_path;
+	char *found = NULL;
 
 	if (!caller_mounts_know_threads(mounts))
-		return false;
+		return NULL;
 	read_table(&table, thread);
-	has_path = is_on(&table, path, device);
+	entry = mount_table_find(&table, path);
+	if (entry && entry->device == device)
+		found = mem_printf("%.*s%s", (int)prefix_size(entry->root), entry->root,
+				   path + prefix_size(entry->point));
 	mount_table_release(&table);
-	return has_path;
+	return found;
 }
 
 /* Returns the rest of link from a slash on, or NULL if it is not below root. */
 static const char *part_below(const char *link, const char *root)
 {
-	const char *end =
-		root + strlen(root) - (text_ends_with(root, DROPPED) ? strlen(DROPPED) : 0);
+	const char *end = root + prefix_size(root);
 
 	while (end - root > 1) {
 		size_t root_size = 1 + strcspn(root + 1, "/");

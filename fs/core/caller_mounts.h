@@ -24,9 +24,12 @@ void caller_mounts_release(struct caller_mounts *mounts);
 /* Whether the thread IDs of requests can be looked up in /proc. */
 bool caller_mounts_know_threads(struct caller_mounts *mounts);
 
-/* Whether path is on device for that thread. It is absolute, and has no "//", "." or "..". */
-bool caller_mounts_have_path(struct caller_mounts *mounts, dev_t device, pid_t thread,
-			     const char *path);
+/*
+ * Where path is in the file system on device, for that thread; NULL if it is elsewhere. Both
+ * paths are absolute, end with a slash, and have no "//", "." or "..". The caller frees the result.
+ */
+char *caller_mounts_find_path(struct caller_mounts *mounts, dev_t device, pid_t thread,
+			      const char *path);
 
 /*
  * Whether that many steps of ".." from the directory of a link end on device. A request does not

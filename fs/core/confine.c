@@ -10,6 +10,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
+#include "src/base/text.h"
 
 /* ---- the form of a target ---- */
 
@@ -47,19 +48,46 @@ static struct route parse_route(struct bytes target, struct buf *path)
 
 /* ---- whether it stays inside ---- */
 
-static bool absolute_stays(const struct request *request, struct bytes target)
+/* The names of a target, each after a slash, and a last slash. The caller frees them. */
+static char *names_of(struct bytes target)
 {
-	struct fs *fs = request->fs;
 	struct buf path;
-	bool stays;
+	char *names;
 
 	buf_init(&path, SIZE_MAX); /* the target bounds it */
 	(void)parse_route(target, &path);
-	buf_append(&path, "/", sizeof("/"));
-	stays = caller_mounts_have_path(&fs->confinement.mounts, fs->device, request->caller.thread,
-					(const char *)path.data);
+	buf_append_text(&path, "/");
+	names = bytes_dup(buf_bytes(&path));
 	buf_release(&path);
+	return names;
+}
+
+/* As caller_mounts_find_path. */
+static char *find_absolute(const struct request *request, struct bytes target)
+{
+	struct fs *fs = request->fs;
+	char *names = names_of(target);
+	char *found = caller_mounts_find_path(&fs->confinement.mounts, fs->device,
+					      request->caller.thread, names);
+
+	free(names);
+	return found;
+}
+
+static bool absolute_stays(const struct request *request, struct bytes target)
+{
+	char *found = find_absolute(request, target);
+	bool stays = found != NULL;
+
+	free(found);
 	return stays;
+}
+
+static const char *prefix_of(enum link_place place)
+{
+	if (place == LINK_IN_PAST)
+		return "/.zkfs/at//";
+	return place == LINK_IN_STALE ? "/.zkfs/stale/" : "/";
 }
 
 static bool climb_stays(const struct request *request, const char *path, enum link_place place,
@@ -70,7 +98,7 @@ static bool climb_stays(const struct request *request, const char *path, enum li
 	bool stays;
 
 	buf_init(&link, SIZE_MAX); /* the path bounds it */
-	buf_append_text(&link, place == LINK_IN_PAST ? "/.zkfs/at//" : "/");
+	buf_append_text(&link, prefix_of(place));
 	place_append_path(fs, path, &link);
 	buf_append(&link, "", 1);
 	stays = caller_mounts_allow_climb(&fs->confinement.mounts, fs->device,
@@ -95,6 +123,62 @@ static int judge(const struct request *request, const char *path, enum link_plac
 	if (place == LINK_ADRIFT)
 		return ESTALE;
 	return climb_stays(request, path, place, route.step_count) ? 0 : EACCES;
+}
+
+/* ---- links in .zkfs/stale ---- */
+
+/* The view has a .zkfs of its own, with the link local alone. names are those of names_of. */
+static bool has_copy_in_view(const char *names)
+{
+	return !text_begins_with(names, "/.zkfs/") || text_begins_with(names, "/.zkfs/local/");
+}
+
+/* How many directories there are between the root and the znode. */
+static unsigned depth_of(const struct fs *fs, const char *path)
+{
+	unsigned depth = 0;
+
+	for (const char *at = path + strlen(fs->root_path) + 1; (at = strchr(at, '/')); at++)
+		depth++;
+	return depth;
+}
+
+/* An absolute target becomes relative, because the view may be mounted by itself. */
+static void append_absolute(const struct request *request, unsigned depth, struct bytes target,
+			    struct buf *text)
+{
+	char *found = find_absolute(request, target);
+
+	if (found && has_copy_in_view(found)) {
+		int size = (int)strlen(found) - 2; /* without the slashes at its ends */
+
+		for (unsigned i = 0; i < depth; i++)
+			buf_append_text(text, "../");
+		buf_printf(text, "%.*s", size > 0 ? size : 1, size > 0 ? found + 1 : ".");
+	} else {
+		buf_append(text, target.data, bytes_size(target));
+	}
+	free(found);
+}
+
+static void append_for_view(const struct request *request, const char *path, struct bytes target,
+			    struct buf *text)
+{
+	struct route route = parse_route(target, NULL);
+	unsigned depth = depth_of(request->fs, path);
+	char *names;
+
+	if (route.is_absolute && !route.turns_back) {
+		append_absolute(request, depth, target, text);
+		return;
+	}
+	names = names_of(target);
+	/* The root of the view is two directories below that of the tree. */
+	if (!route.turns_back &&
+	    (route.step_count > depth || (route.step_count == depth && !has_copy_in_view(names))))
+		buf_append_text(text, "../../");
+	buf_append(text, target.data, bytes_size(target));
+	free(names);
 }
 
 /* ---- a target that is only for readlink(2) ---- */
@@ -188,6 +272,7 @@ static void withhold(struct request *request, const char *path, struct bytes tar
 void confine_answer(struct request *request, const char *path, enum link_place place,
 		    struct bytes target)
 {
+	struct buf rewritten;
 	int error;
 
 	if (request->answered)
@@ -196,9 +281,15 @@ void confine_answer(struct request *request, const char *path, enum link_place p
 		request_reply_error(request, EIO);
 		return;
 	}
+	buf_init(&rewritten, SIZE_MAX); /* the path and the target bound it */
+	if (place == LINK_IN_STALE) {
+		append_for_view(request, path, target, &rewritten);
+		target = buf_bytes(&rewritten);
+	}
 	error = request->fs->options->follows_any_link ? 0 : judge(request, path, place, target);
 	if (error)
 		withhold(request, path, target, error);
 	else
 		request_reply_data(request, target.data, bytes_size(target));
+	buf_release(&rewritten);
 }

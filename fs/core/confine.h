@@ -21,6 +21,9 @@ struct request;
  * A withheld target gives EACCES, unless /proc shows that the caller is in readlink(2). The option
  * links=any turns all this off.
  *
+ * A link in .zkfs/stale leads where it leads in the tree, but into that view instead of the tree.
+ * Its target is rewritten for that, also for readlink(2), on which realpath(3) relies.
+ *
  * The kernel walks on after the answer, unseen. So a local rename at that moment can change where a
  * climb ends, and readlink(2) also passes through the links in the directories of its path.
  */
@@ -39,8 +42,9 @@ struct confinement {
 /* Where the kernel has the link. */
 enum link_place {
 	LINK_AT_PATH,
-	LINK_IN_PAST, /* at its path below .zkfs/at/WHEN */
-	LINK_ADRIFT,  /* not known, so a climb needs a new lookup */
+	LINK_IN_PAST,  /* at its path below .zkfs/at/WHEN */
+	LINK_IN_STALE, /* at its path below .zkfs/stale */
+	LINK_ADRIFT,   /* not known, so a climb needs a new lookup */
 };
 
 /* Answer the READLINK of the znode at path. This may use request->data and request->on_withdraw. */

@@ -102,7 +102,7 @@ struct fs {
 	struct inject *inject;
 	struct inval *inval;
 	struct virtual *virtual; /* state behind .zkfs/ */
-	struct past *past;       /* .zkfs/at and .zkfs/since: fs/past/past.h */
+	struct past *past;       /* .zkfs/at, since and stale: fs/past/past.h */
 	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
 	void (*on_unlocked)(struct fs *fs);
 	bool (*is_behind)(const struct fs *fs, const struct node *dir);
@@ -132,6 +132,7 @@ struct fs {
 	bool is_stale;                /* there is no server, and reads show old data: fs/stale.h */
 	bool lacks_quorum;            /* it is stale, and changes fail instead of waiting */
 	bool standby_live;            /* it is stale, and a server answers reads */
+	bool is_cut_off;              /* a node reaches no quorum, with or without that option */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
 	bool is_stopping;  /* the mount leases no more locks: fs/ending.h */

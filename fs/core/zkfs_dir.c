@@ -9,6 +9,7 @@ const struct zkfs_entry zkfs_entries[] = {
 	{.name = "locks", .type = S_IFREG, .kind = NODE_LOCKS},
 	{.name = "members", .type = S_IFREG, .kind = NODE_MEMBERS},
 	{.name = "since", .type = S_IFDIR},
+	{.name = "stale", .type = S_IFDIR},
 	{.name = "status", .type = S_IFREG, .kind = NODE_STATUS},
 	{0},
 };

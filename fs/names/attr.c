@@ -147,7 +147,7 @@ static void get_root(struct request *request, struct node *root)
 {
 	struct query *query;
 
-	if (!request->fs->session_live && !request->fs->standby_live) {
+	if ((!request->fs->session_live || request->fs->is_cut_off) && !request->fs->standby_live) {
 		request_reply_attr(request, root);
 		return;
 	}

@@ -35,7 +35,7 @@
  * in the place of missing lines. A read waits for a line (O_NONBLOCK: EAGAIN),
  * and poll works.
  *
- * at and since are those of fs/past/past.h, which begins and ends with this module.
+ * at, since and stale are those of fs/past/past.h, which begins and ends with this module.
  */
 enum { VIRTUAL_QUEUE_SIZE_MAX = 1 << 20, VIRTUAL_MODE_AGE_MAX_MS = 1000 };
 

@@ -25,12 +25,35 @@ struct at_handle {
 
 /* ---- attributes ---- */
 
-void at_getattr(struct request *request, const struct old *old)
+static void give_attrs(struct request *request, struct old *old, void *data, int error)
 {
 	struct stat stat;
 
+	if (error) {
+		request_reply_error(request, error);
+		return;
+	}
 	old_stat(old, &stat);
-	request_reply_own_attr(request, &stat, AT_ATTR_TIMEOUT_S);
+	request_reply_own_attr(request, &stat, at_attr_timeout(old));
+}
+
+/* A mount that has no server answers for the root as it does for its own: ls -l .zkfs goes on. */
+static bool must_ask_for_attrs(const struct old *old)
+{
+	const struct fs *fs = old->past->fs;
+
+	if (!old_is_latest(old) || old->kind != OLD_ZNODE || old->type != ATTRS_DIR)
+		return false;
+	return old != old->root || fs->session_live || fs->standby_live ||
+	       fs->options->source_kind == FS_SOURCE_CONFIG;
+}
+
+void at_getattr(struct request *request, struct old *old)
+{
+	if (must_ask_for_attrs(old))
+		visit_old(request, old, 0, 0, give_attrs, NULL);
+	else
+		give_attrs(request, old, NULL, 0);
 }
 
 void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size)
@@ -38,7 +61,7 @@ void at_getxattr(struct request *request, const struct old *old, const char *nam
 	char text[32];
 	size_t text_size;
 
-	if (!old->root || strcmp(name, "user.zk.zxid") != 0) {
+	if (!old->root || old_is_latest(old) || strcmp(name, "user.zk.zxid") != 0) {
 		request_reply_error(request, ENODATA);
 		return;
 	}
@@ -56,7 +79,9 @@ static void give_target(struct request *request, struct old *old, void *data, in
 	if (error)
 		request_reply_error(request, error);
 	else
-		confine_answer(request, old->path, LINK_IN_PAST, value_data(old->value));
+		confine_answer(request, old->path,
+			       old_is_latest(old) ? LINK_IN_STALE : LINK_IN_PAST,
+			       value_data(old->value));
 }
 
 void at_readlink(struct request *request, struct old *old)
@@ -119,7 +144,7 @@ void at_free_handles(struct past *past)
 
 static void on_file(struct request *request, struct old *old, void *data, int error)
 {
-	struct old *znode = old->kind == OLD_DATA ? old->parent : old;
+	struct old *znode = old_shares_znode(old) ? old->parent : old;
 
 	if (error) {
 		request_reply_error(request, error);

@@ -5,21 +5,27 @@
 #include "fs/past/old.h"
 
 /*
- * The requests for .zkfs/at and what is in it, and for the names in .zkfs/since. Each function
- * answers its request. Old files are read through the page cache, because they never change.
+ * The requests for .zkfs/at, .zkfs/stale and what is in them, and for the names in .zkfs/since.
+ * Each function answers its request. Old files are read through the page cache, because they never
+ * change.
  */
 enum { AT_ATTR_TIMEOUT_S = 10 };
 
+static inline double at_attr_timeout(const struct old *old)
+{
+	return old_is_latest(old) ? 0 : AT_ATTR_TIMEOUT_S;
+}
+
 /* ---- at_lookup.c ---- */
 
-/* The kind of a name in .zkfs. False: it is neither "at" nor "since". */
+/* The kind of a name in .zkfs. False: it is not "at", "since" or "stale". */
 bool at_is_top(const char *shown, enum old_kind *ret_kind);
 void at_lookup_top(struct request *request, enum old_kind kind, const char *shown);
 void at_lookup(struct request *request, struct old *dir, const char *shown);
 
 /* ---- at.c ---- */
 
-void at_getattr(struct request *request, const struct old *old);
+void at_getattr(struct request *request, struct old *old);
 void at_readlink(struct request *request, struct old *old);
 /* The only attribute is user.zk.zxid: the transaction after which the tree is shown. */
 void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size);

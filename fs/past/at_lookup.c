@@ -1,4 +1,4 @@
-/* The names in .zkfs/at and .zkfs/since, and which zxid a WHEN stands for. */
+/* The names in .zkfs/at, .zkfs/since and .zkfs/stale, and which zxid a WHEN stands for. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 #include "fs/core/name.h"
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
+#include "fs/past/latest.h"
 #include "fs/past/visit.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -41,8 +42,8 @@ static void give_entry(struct request *request, struct old *old)
 {
 	struct fuse_entry_param entry = {
 		.ino = old->nodeid,
-		.attr_timeout = AT_ATTR_TIMEOUT_S,
-		.entry_timeout = entry_timeout(old->parent),
+		.attr_timeout = at_attr_timeout(old),
+		.entry_timeout = old_is_latest(old) ? 0 : entry_timeout(old->parent),
 	};
 
 	old_stat(old, &entry.attr);
@@ -145,7 +146,21 @@ static void look_in_since(struct lookup *lookup)
 
 /* ---- znodes ---- */
 
-static void look_for_znode(struct lookup *lookup, struct bytes name)
+static void on_latest(void *data, int error, struct old *found)
+{
+	struct lookup *lookup = data;
+
+	lookup->found = found;
+	lookup_end(lookup, error);
+}
+
+static void look_for_latest(struct lookup *lookup, enum old_kind kind, struct bytes name)
+{
+	latest_find(lookup->dir, kind, name, lookup->request->caller.user != 0 ? OLD_MODES : 0,
+		    on_latest, lookup);
+}
+
+static void look_for_old(struct lookup *lookup, struct bytes name)
 {
 	struct old *dir = old_hold(lookup->dir);
 	struct old *old = old_hold(find(lookup, OLD_ZNODE, name));
@@ -156,6 +171,14 @@ static void look_for_znode(struct lookup *lookup, struct bytes name)
 		old_read_ahead(dir);
 	old_drop(old, 1);
 	old_drop(dir, 1);
+}
+
+static void look_for_znode(struct lookup *lookup, struct bytes name)
+{
+	if (old_is_latest(lookup->dir))
+		look_for_latest(lookup, OLD_ZNODE, name);
+	else
+		look_for_old(lookup, name);
 }
 
 /* The shown form of an overlong name is found in the list. */
@@ -208,6 +231,8 @@ static void look_in_znode(struct request *request, struct old *dir, void *data, 
 		look_for_znode(lookup, bytes_of_text(name));
 	else if (meaning == NAME_DIGEST)
 		old_get(dir, OLD_NAMES, on_names, lookup);
+	else if (meaning == NAME_DATA && old_is_latest(dir))
+		look_for_latest(lookup, OLD_DATA, bytes_of_text(lookup->shown));
 	else if (meaning == NAME_DATA)
 		old_get(dir, OLD_VALUE, on_value, lookup);
 	else if (meaning == NAME_ZKFS)
@@ -227,6 +252,8 @@ void at_lookup(struct request *request, struct old *dir, const char *shown)
 		look_in_at(lookup);
 	else if (dir->kind == OLD_SINCE)
 		look_in_since(lookup);
+	else if (dir->kind == OLD_ZNODE && old_is_latest(dir))
+		look_in_znode(request, dir, lookup, 0);
 	else if (dir->kind == OLD_ZNODE)
 		visit_old(request, dir, X_OK, 0, look_in_znode, lookup);
 	else if (dir->kind == OLD_ZKFS && strcmp(shown, "local") == 0)
@@ -239,11 +266,14 @@ void at_lookup(struct request *request, struct old *dir, const char *shown)
 
 bool at_is_top(const char *shown, enum old_kind *ret_kind)
 {
-	bool is_at = strcmp(shown, "at") == 0;
-
-	if (!is_at && strcmp(shown, "since") != 0)
+	if (strcmp(shown, "at") == 0)
+		*ret_kind = OLD_AT;
+	else if (strcmp(shown, "since") == 0)
+		*ret_kind = OLD_SINCE;
+	else if (strcmp(shown, "stale") == 0)
+		*ret_kind = OLD_ZNODE;
+	else
 		return false;
-	*ret_kind = is_at ? OLD_AT : OLD_SINCE;
 	return true;
 }
 

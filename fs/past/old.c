@@ -12,6 +12,9 @@
 #include "src/base/siphash.h"
 #include "src/zk/path.h"
 
+/* It keeps the inode numbers in .zkfs/stale apart from those of any moment. */
+enum { LATEST_ZXID = -1 };
+
 /* ---- the table ---- */
 
 static char *make_key(const struct old *parent, enum old_kind kind, struct bytes name)
@@ -42,6 +45,11 @@ static void place(struct old *old, struct old *parent, struct bytes name)
 	if (parent) {
 		old->parent = old_hold(parent);
 		old->root = parent->kind == OLD_AT ? old : parent->root;
+	} else if (old->kind == OLD_ZNODE) {
+		old->root = old;
+		old->zxid = LATEST_ZXID;
+		old->type = ATTRS_DIR;
+		old->attrs.is_root = true;
 	}
 	if (old->root == old)
 		old->path = mem_strdup(old->past->fs->root_path);
@@ -204,6 +212,26 @@ struct attrs old_attrs_of(const struct zk_acls *acls, int32_t aversion, bool is_
 	return attrs;
 }
 
+enum attrs_type old_type_of(const struct old *old, const struct zk_stat *stat,
+			    const struct attrs *attrs, struct value *value,
+			    const struct value *names)
+{
+	struct znode znode = {
+		.path = old->path,
+		.known = ZNODE_STAT | (value ? ZNODE_DATA : 0) | (names ? ZNODE_CHILDREN : 0),
+		.exists = true,
+		.stat = *stat,
+		.attrs = *attrs,
+		.value = value,
+	};
+
+	if (names)
+		znode.children = old_names(names);
+	if (old == old->root || znode_is_shown_as_dir(old->past->fs, &znode))
+		return ATTRS_DIR;
+	return node_shows_link(&znode) ? ATTRS_LINK : ATTRS_FILE;
+}
+
 uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid)
 {
 	/* The present hashes with a small number in the first half of the key. */
@@ -228,16 +256,23 @@ static enum node_kind node_kind_of(const struct old *old)
 	}
 }
 
+/* The listing of .zkfs knows its entries by their names. */
+static uint64_t ino_of(const struct old *old)
+{
+	if (old == old->root && old_is_latest(old))
+		return old_ino(old->kind, bytes_of_text("stale"), 0);
+	return old_ino(old->kind, bytes_of_text(old->path), old->root ? old->root->zxid : 0);
+}
+
 /* An old node looks as a node of the present would with the same znode. */
 void old_stat(const struct old *old, struct stat *ret_stat)
 {
-	const struct old *znode = old->kind == OLD_DATA ? old->parent : old;
+	const struct old *znode = old_shares_znode(old) ? old->parent : old;
 	struct node node = {
 		.nodeid = old->nodeid,
 		.kind = node_kind_of(old),
 		.path = old->path,
-		.ino = old_ino(old->kind, bytes_of_text(old->path),
-			       old->root ? old->root->zxid : 0),
+		.ino = ino_of(old),
 		.attached = true,
 		.stat = znode->stat,
 		.attrs = znode->attrs,

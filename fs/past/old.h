@@ -14,6 +14,8 @@
  *  3. The past does not change, but the right to read it does: an ACL is set, or a path is erased.
  *     So an answer is used for no longer than the session timeout, and not after a sync. A value or
  *     a list serves one open; the next open asks again.
+ *
+ * The inodes of .zkfs/stale are old nodes too. latest.h replaces the third rule for them.
  */
 enum { OLD_KEEP_MS = 10000, OLD_KEPT_SIZE_MAX = 32 << 20, OLD_KEPT_SHARE = 4 };
 
@@ -27,7 +29,7 @@ enum old_kind {
 	OLD_AT,     /* .zkfs/at */
 	OLD_SINCE,  /* .zkfs/since */
 	OLD_STREAM, /* .zkfs/since/WHEN */
-	OLD_ZNODE,  /* .zkfs/at/WHEN, which is a root, and the znodes below it */
+	OLD_ZNODE,  /* a root, which is .zkfs/at/WHEN or .zkfs/stale, and the znodes below it */
 	OLD_DATA,   /* the .data of its parent */
 	OLD_ZKFS,   /* .zkfs in a root, for the links that lead through .zkfs/local */
 	OLD_LOCAL,
@@ -50,7 +52,7 @@ struct old {
 	char *key; /* NULL: no lookup finds it any more */
 	char *path;
 	struct old *parent;
-	struct old *root; /* NULL outside of .zkfs/at/WHEN */
+	struct old *root; /* NULL outside of a root */
 	struct list kept;
 	size_t kept_size;
 	msec_t kept_ms;
@@ -82,6 +84,18 @@ struct old {
 	bool is_listed;
 	size_t ahead_at; /* in names: the next entry to read ahead */
 };
+
+/* Whether it is .zkfs/stale, or below that. */
+static inline bool old_is_latest(const struct old *old)
+{
+	return old->root && !old->root->parent;
+}
+
+/* Whether its parent has its Stat and its value. */
+static inline bool old_shares_znode(const struct old *old)
+{
+	return old->kind == OLD_DATA && !old_is_latest(old);
+}
 
 /* ---- old.c ---- */
 
@@ -115,6 +129,11 @@ static inline struct jute_strings old_names(const struct value *names)
 
 /* The attributes in an ACL of an answer, which may be null. */
 struct attrs old_attrs_of(const struct zk_acls *acls, int32_t aversion, bool is_root);
+
+/* The type of its znode, by the rules of the present. value and names may be NULL. */
+enum attrs_type old_type_of(const struct old *old, const struct zk_stat *stat,
+			    const struct attrs *attrs, struct value *value,
+			    const struct value *names);
 
 /* No inode of the present, or of another zxid, has the same number. */
 uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid);

@@ -12,7 +12,7 @@
 #include "fs/core/name.h"
 #include "fs/events/change.h"
 #include "fs/past/ask.h"
-#include "fs/past/old.h"
+#include "fs/past/latest.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -77,28 +77,11 @@ static unsigned missing(const struct old *old, unsigned need)
 
 /* ---- answers ---- */
 
-/* The rules are those of the present. */
 static void find_type(struct old *old)
 {
-	const struct fs *fs = old->past->fs;
-	struct znode znode = {
-		.path = old->path,
-		.known = ZNODE_STAT | (old->value ? ZNODE_DATA : 0) |
-			 (old->names ? ZNODE_CHILDREN : 0),
-		.exists = true,
-		.stat = old->stat,
-		.attrs = old->attrs,
-		.value = old->value,
-	};
-
-	if (old->names)
-		znode.children = old_names(old->names);
-	else if (old != old->root && old->stat.num_children <= ZNODE_CONTENDERS_MAX)
+	if (!old->names && old != old->root && old->stat.num_children <= ZNODE_CONTENDERS_MAX)
 		return;
-	if (old == old->root || znode_is_shown_as_dir(fs, &znode))
-		old->type = ATTRS_DIR;
-	else
-		old->type = node_shows_link(&znode) ? ATTRS_LINK : ATTRS_FILE;
+	old->type = old_type_of(old, &old->stat, &old->attrs, old->value, old->names);
 	old->has_type = true;
 }
 
@@ -215,6 +198,10 @@ void old_get(struct old *old, unsigned need, old_then_fn then, void *data)
 	struct waiter *waiter;
 	int error = 0;
 
+	if (old_is_latest(old)) {
+		latest_get(old, need, then, data);
+		return;
+	}
 	if (is_current(old, need) && !missing(old, need)) {
 		then(data, 0);
 		return;

@@ -2,6 +2,7 @@
 
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
+#include "fs/past/latest_ask.h"
 #include "fs/past/old.h"
 #include "fs/past/since.h"
 #include "src/base/mem.h"
@@ -29,6 +30,7 @@ struct past *past_new(struct fs *fs)
 	struct past *past = mem_zalloc(sizeof(*past));
 
 	past->fs = fs;
+	past->latest = latest_source_new(fs);
 	map_init(&past->by_id);
 	map_init(&past->by_key);
 	past->nodeid_next = PAST_NODEID_FIRST;
@@ -47,6 +49,7 @@ void past_free(struct past *past)
 		return;
 	past->is_closing = true;
 	ask_fail_all(past);
+	latest_source_free(past->latest);
 	since_free_all(past);
 	at_free_handles(past);
 	old_free_all(past);

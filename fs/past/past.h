@@ -12,11 +12,16 @@
  *	.zkfs/since/WHEN   the lines of .zkfs/events from that moment on (since.h)
  *
  * The past never changes, and no event or write concerns it. So it has inodes (old.h) and a cache
- * of its own, and fs/past_ops.c passes their requests here by their nodeids.
+ * of its own, and fs/past_ops.c passes their requests here by their nodeids. These inodes also
+ * serve a view that needs no history:
+ *
+ *	.zkfs/stale/       the tree as it is, or as it was last known without a quorum (latest.h)
  *
  *	ask           sends a question to the server, and reports why one has failed
  *	old           the inodes
- *	old_answer.c  what the server has said about them, and read-ahead
+ *	latest_ask    reads a znode for .zkfs/stale, with or without a quorum
+ *	latest        the inodes of .zkfs/stale
+ *	old_answer.c  what the server has said about the others, and read-ahead
  *	visit         today's modes, which restrict the past too
  *	at            attributes, links, files and directories
  *	at_lookup.c   names, and which zxid a WHEN stands for
@@ -24,6 +29,7 @@
  */
 struct past {
 	struct fs *fs;
+	struct latest_source *latest;
 	struct map by_id;
 	struct map by_key;
 	uint64_t nodeid_next;

@@ -33,7 +33,7 @@ static bool permits(const struct visit *visit, const struct old *old, enum attrs
 
 static struct old *znode_of(struct old *old)
 {
-	return old->kind == OLD_DATA ? old->parent : old;
+	return old_shares_znode(old) ? old->parent : old;
 }
 
 static void end(struct visit *visit, int error)
@@ -87,7 +87,7 @@ void visit_old(struct request *request, struct old *old, int want, unsigned need
 
 	*visit = (struct visit){
 		.request = request,
-		.credentials = credentials_new(request),
+		.credentials = old_is_latest(old) ? NULL : credentials_new(request),
 		.old = old_hold(old),
 		.want = want,
 		.need = need,
@@ -98,6 +98,8 @@ void visit_old(struct request *request, struct old *old, int want, unsigned need
 	if (visit->credentials) {
 		visit->need |= OLD_MODES;
 		visit->dir = old == old->root ? NULL : old->parent;
+	} else if (want && request->caller.user != 0) {
+		visit->need |= OLD_MODES;
 	}
 	go_on(visit);
 }

@@ -402,6 +402,19 @@ void client_free(struct client *client)
 
 /* ---- the standby ---- */
 
+struct client *client_new_standby(struct client *client, const struct zk_servers *servers,
+				  const struct client_options *options,
+				  const struct zk_client_callbacks *callbacks)
+{
+	struct client *standby =
+		make_client(client->loop, servers, options, callbacks, ++client->standby_count);
+
+	zk_client_copy_auths(client->session, standby->session);
+	/* A server that has never had a transaction would claim that the tree is empty. */
+	zk_client_note_zxid(standby->session, 1);
+	return standby;
+}
+
 void client_begin_standby(struct client *client, const struct zk_servers *servers,
 			  const struct client_options *options,
 			  const struct zk_client_callbacks *callbacks)
@@ -409,12 +422,8 @@ void client_begin_standby(struct client *client, const struct zk_servers *server
 	struct zk_client *standby;
 
 	ASSERT(!client->standby);
-	client->standby =
-		make_client(client->loop, servers, options, callbacks, ++client->standby_count);
+	client->standby = client_new_standby(client, servers, options, callbacks);
 	standby = client->standby->session;
-	zk_client_copy_auths(client->session, standby);
-	/* A server that has never had a transaction would claim that the tree is empty. */
-	zk_client_note_zxid(standby, 1);
 	zk_client_note_zxid(standby, zk_client_seen_zxid(client->session));
 	zk_client_move_reads(client->session, standby);
 }

@@ -96,6 +96,10 @@ void client_stop_waiting(struct client *client, msec_t patience_ms);
 void client_release_reads(struct client *client); /* see zk_client_release_reads */
 /* The reads go back to the client. Without a standby it does nothing. */
 void client_end_standby(struct client *client);
+/* A standby that answers only what is submitted to it, with any data. The caller frees it. */
+struct client *client_new_standby(struct client *client, const struct zk_servers *servers,
+				  const struct client_options *options,
+				  const struct zk_client_callbacks *callbacks);
 /* For queries; NULL if there is none. */
 const struct client *client_standby(const struct client *client);
 
