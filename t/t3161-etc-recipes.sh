@@ -13,7 +13,7 @@ script () {
 	sed "s|/etc/zkfs/login.auth|$TEST_WORK/auth|; s|/zk\\>|$TEST_WORK/m$1|g"
 }
 
-# start_node N: with the options that zkfs-init writes.
+# start_node N: with the options that zkfs-init --stale writes.
 start_node () {
 	TEST_MOUNT=$TEST_WORK/m$1 unshare -u sh -c 'hostname "node$0" && exec "$@"' "$1" \
 		"$builddir/zkfs" -o stale,bg,authfile=auth "$TEST_WORK/$1/zoo.cfg" "$TEST_WORK/m$1"

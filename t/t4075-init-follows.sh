@@ -57,6 +57,17 @@ test_expect_success 'no option changes the access of an ensemble' '
 	zkfs-init --add c e && runs_with c secureClientPort=2281 sslQuorum=true
 '
 
+test_expect_success 'only --stale writes that mount option, and later changes keep the choice' - <<\EOT
+	rm -rf e && zkfs-init e a b >out && test_grep "reads on a node wait and then fail" out &&
+	refuses 2 "only for a new ensemble" --stale --add c &&
+	zkfs-init --add c e >out && test_grep /zk/.zkfs/stale out && zkfs-init --renew e &&
+	! grep '[ ,]stale,' e/?/start e/?/fstab &&
+	rm -rf e && zkfs-init --stale e a b >out && test_grep "whole mount shows the last known state" out &&
+	zkfs-init --add c e >out && test_grep "whole mount shows" out && zkfs-init --renew e &&
+	test_equal 6 "$(grep -l '[ ,]stale,bg,' e/?/start e/?/fstab | wc -l)" &&
+	sed -i s/stale,// e/?/start && zkfs-init --add d e && ! grep '[ ,]stale' e/d/start e/d/fstab
+EOT
+
 test_expect_success 'a new member gets the restrictions of the others, with their files' - <<\EOT
 	fresh &&
 	set -- enforce.auth.enabled=true enforce.auth.schemes=digest ssl.enabledProtocols=TLSv1.3 \
@@ -70,9 +81,9 @@ test_expect_success 'a new member gets the restrictions of the others, with thei
 		echo "SERVER_JVMFLAGS=-Da=$PWD/e/$node/x" >e/$node/java.env &&
 		echo digest:mount:word >e/$node/mount.auth &&
 		echo zkcli.authfile=mount.auth >>e/$node/client.properties &&
-		sed -i "s,-o stale,& -o authfile=$PWD/e/$node/mount.auth\,dmode=0700," \
+		sed -i "s,-o bg,& -o authfile=$PWD/e/$node/mount.auth\,dmode=0700," \
 			e/$node/start &&
-		sed -i s/,stale,/,nosymfollow,stale,/ e/$node/fstab || return 1
+		sed -i s/,bg,/,nosymfollow,bg,/ e/$node/fstab || return 1
 	done &&
 	echo note >e/a/notes &&
 	zkfs-init --add c e &&
@@ -106,7 +117,7 @@ test_expect_success 'members that disagree stop it, unless only numbers differ' 
 	done &&
 	fresh && sed -i s/^secureClientPort/clientPort/ e/a/zoo.cfg &&
 	refuses 1 disagree --add c &&
-	fresh && sed -i s/stale,/ro,stale,/ e/b/start &&
+	fresh && sed -i s/bg,/ro,bg,/ e/b/start &&
 	refuses 1 "disagree on the mount options" --add c &&
 	zkfs-init --remove b e && zkfs-init --add b e &&
 	echo maxClientCnxns=7 >>e/b/zoo.cfg && zkfs-init --add c e

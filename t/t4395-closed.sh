@@ -166,7 +166,7 @@ test_expect_success 'a folder is not installed without the login that the hosts 
 	wait_for 60 'admin "zkcli -q ls /"' &&
 	test_fails_with "the members require a login" install_fourth &&
 	cat lines >>ensemble/zk4/zoo.cfg &&
-	sed -i 's/-o stale/&,auth=digest:mount:word/' ensemble/zk4/start &&
+	sed -i 's/-o bg/&,auth=digest:mount:word/' ensemble/zk4/start &&
 	install_fourth
 EOT
 
