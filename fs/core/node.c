@@ -608,6 +608,8 @@ static void set_size(const struct node *node, const struct zk_stat *zk_stat, str
 		stat->st_size = zk_stat->data_length;
 	if (node->kind == NODE_LOCAL)
 		stat->st_size = node_local_target(target).size;
+	else if (zkfs_entry_of_kind(node->kind))
+		stat->st_size = zkfs_file_size();
 	stat->st_blocks = (stat->st_size + STAT_BLOCK_SIZE - 1) / STAT_BLOCK_SIZE;
 }
 

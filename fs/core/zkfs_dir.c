@@ -1,6 +1,9 @@
 #include "fs/core/zkfs_dir.h"
 
 #include <string.h>
+#include <unistd.h>
+
+#include "fs/core/fs.h"
 
 const struct zkfs_entry zkfs_entries[] = {
 	{.name = "at", .type = S_IFDIR},
@@ -28,4 +31,15 @@ const struct zkfs_entry *zkfs_entry_of_kind(enum node_kind kind)
 		if (entry->type != S_IFDIR && entry->kind == kind)
 			return entry;
 	return NULL;
+}
+
+off_t zkfs_file_size(void)
+{
+	return sysconf(_SC_PAGESIZE);
+}
+
+/* The kernel names the lock owner in each direct read. */
+bool zkfs_read_is_for_cache(const struct fuse_file_info *fi)
+{
+	return fi->lock_owner == 0;
 }

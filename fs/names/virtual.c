@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "fs/core/zkfs_dir.h"
 #include "fs/events/change.h"
 #include "fs/events/event_line.h"
 #include "fs/events/inject.h"
@@ -382,7 +383,8 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 	begin_content(opened, request);
 	fi->fh = (uintptr_t)opened;
 	fi->direct_io = 1;
-	fi->nonseekable = opened->kind == NODE_EVENTS;
+	/* The others can be longer than their size, at which tail(1) would seek their end. */
+	fi->nonseekable = opened->kind != NODE_STATUS;
 	if (!request_reply_open(request, fi))
 		opened_free(opened);
 }
@@ -390,7 +392,10 @@ void virtual_open(struct request *request, struct node *node, struct fuse_file_i
 void virtual_read(struct request *request, struct node *node, struct fuse_file_info *fi,
 		  size_t size, off_t offset)
 {
-	readers_read(&opened_of(fi)->readers, request, fi, size, offset);
+	if (zkfs_read_is_for_cache(fi))
+		request_reply_error(request, EINVAL);
+	else
+		readers_read(&opened_of(fi)->readers, request, fi, size, offset);
 }
 
 void virtual_release(struct request *request, struct fuse_file_info *fi)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "fs/core/credentials.h"
+#include "fs/core/zkfs_dir.h"
 #include "fs/events/event_line.h"
 #include "fs/events/readers.h"
 #include "fs/past/ask.h"
@@ -437,6 +438,10 @@ void since_read(struct request *request, const struct fuse_file_info *fi, size_t
 {
 	struct since *since = since_of(fi);
 
+	if (zkfs_read_is_for_cache(fi)) {
+		request_reply_error(request, EINVAL);
+		return;
+	}
 	if (since->complete_zxid != zk_client_last_zxid(session_of(since)))
 		since->is_complete = false;
 	readers_read(&since->readers, request, fi, size, 0);
