@@ -22,12 +22,13 @@ test_expect_success SYSTEMD 'a daemon moves when its node restarts, and when its
 EOT
 
 # install_reader HOST: this service reads /zk once, keeps it open, and is not restarted if it fails.
+# It needs its file without a quorum too. A node of 1.3.0 has no .zkfs/stale, but the option stale.
 install_reader () {
 	at "$1" "echo text >/zk/needed && cat >/etc/systemd/system/reader.service" <<-\END &&
 		[Unit]
 		RequiresMountsFor=/zk
 		[Service]
-		ExecStart=sh -c 'touch /run/started && grep text /zk/needed && exec sleep infinity </zk/needed'
+		ExecStart=sh -c 'touch /run/started && { cd /zk/.zkfs/stale || cd /zk; } && grep text needed && exec sleep infinity <needed'
 		ExecStop=cp /zk/needed /run/at-stop
 		[Install]
 		WantedBy=multi-user.target

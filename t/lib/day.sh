@@ -91,7 +91,7 @@ EOT
 test_expect_success 'after a power cut, one node alone can be read, and then all serve' - <<\EOT
 	each_node 'cut_power $node' &&
 	boot zk1 && come_back zk1 &&
-	wait_for 60 "at zk1 ls /zk/writes" &&
+	wait_for 60 "at zk1 ls /zk/.zkfs/stale/writes" &&
 	{ ! prereq_SYSTEMD || reader_runs zk1; } &&
 	test_status 2 at zk1 zkcli status &&
 	boot zk2 && come_back zk2 && boot zk3 && come_back zk3 &&
