@@ -328,8 +328,7 @@ void change_disconnected(struct fs *fs)
 
 void change_went_back(struct fs *fs)
 {
-	compare_from(fs->change->compare, 0);
-	znode_forget_zxids(fs);
+	compare_went_back(fs->change->compare);
 }
 
 void change_begins_at(struct fs *fs, zxid_t zxid)
@@ -359,8 +358,13 @@ static void on_difference(void *data, enum zk_event_type type, struct bytes path
 	struct fs *fs = data;
 	struct own *own = change_own_find(fs->change, path);
 
-	/* With one-shot watches, each answer is compared when it comes (change_one_shot.c). */
-	if (fs->znodes.one_shot)
+	/*
+	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a file
+	 * without a node, only its watch tells, and that does not fire for an older value.
+	 */
+	if (fs->znodes.one_shot &&
+	    (!compare_has_gone_back(fs->change->compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||
+	     node_of_path_live(fs, path)))
 		return;
 	if (own)
 		hold_difference(fs, own, type, path);
@@ -384,6 +388,7 @@ static void on_answered(struct fs *fs, struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 
+	compare_answered(fs->change->compare, znode);
 	/* No event reports a root that returns during a disconnection, or is unreadable at first.
 	 */
 	if (fs->root_is_missing && fs_is_root(fs, path) && !root_is_link(fs, znode))

@@ -206,13 +206,22 @@ static void take_value(struct fs *fs, struct node *node)
 	node_drop(fs, node);
 }
 
+/* Older data count as a change of every value, but a .data that was never listed has no end. */
+static bool never_had_data(struct fs *fs, const struct node *dir)
+{
+	return compare_has_gone_back(fs->change->compare) && dir->stat.data_length == 0 &&
+	       (dir->znode->known & ZNODE_STAT) && dir->znode->stat.data_length == 0 &&
+	       !node_of_key(fs, NODE_DATA, bytes_of_text(dir->path), NULL);
+}
+
 void change_raise_value(struct fs *fs, struct bytes path)
 {
 	struct node *node = node_of_path_live(fs, path);
 	struct node *dir;
 
 	if (node && node_is_dir(node)) {
-		take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
+		if (!never_had_data(fs, node))
+			take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
 		inval_inode(fs, node->nodeid);
 		return;
 	}

@@ -15,10 +15,17 @@
 #include "src/zk/path.h"
 
 static void advance(struct compare *compare);
+static void go_back_soon(struct compare *compare);
 
 static const struct zk_client *session_of(const struct compare *compare)
 {
 	return client_session(compare->fs->client);
+}
+
+static void note_told_zxid(struct compare *compare)
+{
+	compare->told_zxid = number_max(number_max(compare->told_zxid, compare->seen_zxid),
+					zk_client_seen_zxid(session_of(compare)));
 }
 
 /* ---- questions in flight ---- */
@@ -125,6 +132,7 @@ static struct compare_item *add_node(struct compare *compare, const struct node 
 	struct compare_item *item = compare_add(compare, bytes_of_text(node->path));
 
 	item->czxid = node->czxid;
+	item->mzxid = node->stat.mzxid;
 	item->is_dir = node->kind == NODE_DIR;
 	return item;
 }
@@ -236,6 +244,13 @@ static void take_changed(struct compare *compare, const struct zk_changed_znode 
 	item->has_new_acl = changed->kind == ZK_CHANGED_ACL;
 }
 
+static bool is_foreign(const struct compare *compare, const struct zk_changed_answer *answer,
+		       zxid_t server_zxid)
+{
+	return bytes_equal_text(answer->refusal, ZK_CHANGED_FOREIGN) &&
+	       server_zxid >= number_max(compare->seen_zxid, compare->witness_zxid);
+}
+
 static void take_answer(struct compare *compare, const struct zk_reply *reply)
 {
 	struct zk_changed_answer answer;
@@ -244,12 +259,17 @@ static void take_answer(struct compare *compare, const struct zk_reply *reply)
 	zk_changed_answer_read(reply->outcome == ZK_OUTCOME_REPLIED ? reply->code
 								    : ZK_CONNECTIONLOSS,
 			       reply->body, &answer);
-	if (!bytes_is_null(answer.refusal)) {
+	if (!bytes_is_null(answer.refusal))
 		log_info("session",
 			 "comparing all files with the server, which can't say what has changed: "
 			 "%.*s",
 			 (int)number_min(answer.refusal.size, 100),
 			 (const char *)answer.refusal.data);
+	if (is_foreign(compare, &answer, reply->zxid)) {
+		go_back_soon(compare);
+		return;
+	}
+	if (!bytes_is_null(answer.refusal) || !compare->may_resume) {
 		begin_walk(compare);
 		return;
 	}
@@ -310,6 +330,12 @@ static void on_idle(uv_idle_t *idle)
 	struct compare *compare = idle->data;
 
 	stop_idle(compare);
+	if (compare->phase == COMPARE_GOING_BACK) {
+		compare_went_back(compare);
+		note_told_zxid(compare);
+		compare->visited_nodeid = 0;
+		begin_walk(compare);
+	}
 	compare->steps_left = COMPARE_SLICE_STEPS;
 	advance(compare);
 }
@@ -359,6 +385,7 @@ static void end_round(struct compare *compare, enum compare_phase next)
 static void finish(struct compare *compare)
 {
 	end_round(compare, COMPARE_COMPLETE);
+	compare->has_gone_back = false;
 	compare_drop_lists(compare);
 	compare_clear_notes(&compare->own);
 }
@@ -381,17 +408,71 @@ static void advance(struct compare *compare)
 		await_next_turn(compare);
 }
 
+/* ---- another history ---- */
+
+void compare_went_back(struct compare *compare)
+{
+	compare_from(compare, 0);
+	compare->has_gone_back = true;
+	znode_forget_zxids(compare->fs);
+}
+
+/* The cache can't be voided while the callers of a reply still wait for their entry. */
+static void go_back_soon(struct compare *compare)
+{
+	log_warn("session",
+		 "the servers lack changes that this mount has seen, as after a restore; "
+		 "reporting all files as changed");
+	end_round(compare, COMPARE_GOING_BACK);
+	await_next_turn(compare);
+}
+
+/* Within one history, the zxid and the version of a part rise together. */
+static bool follows(zxid_t old_zxid, int32_t old_version, zxid_t zxid, int32_t version)
+{
+	return zxid == old_zxid ||
+	       (zxid > old_zxid && (int32_t)((uint32_t)version - (uint32_t)old_version) > 0);
+}
+
+static bool can_follow(const struct zk_stat *old, const struct zk_stat *stat)
+{
+	if (stat->czxid != old->czxid)
+		return stat->czxid > old->czxid;
+	return follows(old->mzxid, old->version, stat->mzxid, stat->version) &&
+	       follows(old->pzxid, old->cversion, stat->pzxid, stat->cversion);
+}
+
+static bool was_restored(const struct compare *compare)
+{
+	return zxid_epoch(zk_client_last_zxid(session_of(compare))) >=
+	       zxid_epoch(compare->seen_zxid) + RESTORE_EPOCH_MARGIN;
+}
+
+static bool contradicts_node(const struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	const struct node *node = node_of_path(fs, path);
+
+	/* Servers change the znodes below /zookeeper without transactions. */
+	if (!node || node->stat.pzxid == 0 || zk_path_is_system(path))
+		return false;
+	/* After an own rename, the node may still have the Stat of the source. */
+	return (node->stat.czxid == node->czxid || node_is_root(node)) &&
+	       !can_follow(&node->stat, &znode->stat);
+}
+
+void compare_answered(struct compare *compare, const struct znode *znode)
+{
+	if (compare->phase >= COMPARE_ASKING && compare->seen_zxid > 0 &&
+	    (was_restored(compare) || contradicts_node(compare->fs, znode)))
+		go_back_soon(compare);
+}
+
 /* ---- a round ---- */
 
 void compare_event(struct compare *compare, zxid_t zxid)
 {
 	compare->event_zxid = number_max(compare->event_zxid, zxid);
-}
-
-static void note_told_zxid(struct compare *compare)
-{
-	compare->told_zxid = number_max(number_max(compare->told_zxid, compare->seen_zxid),
-					zk_client_seen_zxid(session_of(compare)));
 }
 
 /*
@@ -405,6 +486,8 @@ void compare_interrupted(struct compare *compare)
 	zxid_t reached_zxid =
 		number_max(zk_client_watched_zxid(session_of(compare)), compare->event_zxid - 1);
 
+	if (compare->phase == COMPARE_GOING_BACK)
+		compare_went_back(compare);
 	cache->witness_zxid = number_max(cache->witness_zxid, compare->event_zxid);
 	if (compare->phase != COMPARE_COMPLETE) {
 		end_round(compare, COMPARE_INTERRUPTED);
@@ -425,7 +508,7 @@ void compare_from(struct compare *compare, zxid_t zxid)
 	compare->told_zxid = compare->event_zxid = compare->witness_zxid = 0;
 }
 
-void compare_begin(struct compare *compare, bool may_ask)
+void compare_begin(struct compare *compare, bool may_resume)
 {
 	const struct znode_cache *cache = &compare->fs->znodes;
 
@@ -434,8 +517,9 @@ void compare_begin(struct compare *compare, bool may_ask)
 	compare->visited_nodeid = 0;
 	compare->end_nodeid = compare->fs->nodes.nodeid_next;
 	compare->steps_left = COMPARE_SLICE_STEPS;
-	/* Only a zkfsd limits lists. */
-	if (!may_ask || !cache->watched || !cache->limits_lists || compare->seen_zxid == 0 ||
+	compare->may_resume = may_resume;
+	/* Only a zkfsd limits lists. A new session asks too, because a refusal may be a sign. */
+	if (!cache->watched || !cache->limits_lists || compare->seen_zxid == 0 ||
 	    !znode_proof_compare_ids(compare->fs) || !ask_what_changed(compare))
 		begin_walk(compare);
 	advance(compare);

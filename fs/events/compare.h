@@ -28,6 +28,14 @@ struct znode;
  *
  * If the connection is lost again before the end, the next comparison starts
  * from the same zxid, or from that of a server that was further behind.
+ *
+ * Servers that were restored, or started from an old copy, count another history, in which zxids
+ * prove nothing. Then every file is told as CHANGED, and every name that the old list lacks as
+ * CREATED. The comparison starts again in that way as soon as it finds one of these signs:
+ *
+ *  - the epochs have jumped by RESTORE_EPOCH_MARGIN;
+ *  - a zkfsd that does not lag says that it lacks what the mount has seen;
+ *  - a Stat can't be a later state of what its node has shown.
  */
 enum {
 	COMPARE_FLIGHT_MAX = 128,
@@ -45,14 +53,20 @@ void compare_free(struct compare *compare);
 /* The connection is lost: all changes that were seen until now have been told. */
 void compare_interrupted(struct compare *compare);
 
-/* The next comparison reports what is newer than zxid; with 0, all live files as CHANGED. */
+/* The next comparison reports what is newer than zxid. */
 void compare_from(struct compare *compare, zxid_t zxid);
+/* The next comparison is with another history. This also voids the zxids of the cache. */
+void compare_went_back(struct compare *compare);
+/* Whether that comparison is due or under way. */
+bool compare_has_gone_back(const struct compare *compare);
 
-/* The connection is back: compare. may_ask: the session and its watch are those from before. */
-void compare_begin(struct compare *compare, bool may_ask);
+/* The connection is back: compare. may_resume: the session and its watch are the old ones. */
+void compare_begin(struct compare *compare, bool may_resume);
 
 /* A watch event has come. zxid is -1 where the server doesn't tell. */
 void compare_event(struct compare *compare, zxid_t zxid);
+/* A reply has told the Stat of a znode, and its node has not taken that yet. */
+void compare_answered(struct compare *compare, const struct znode *znode);
 /* A node is about to be detached, or a list to be replaced, perhaps before it is compared. */
 void compare_detaching(struct compare *compare, const struct node *node);
 void compare_relisting(struct compare *compare, const struct znode *znode);

@@ -18,9 +18,10 @@
 enum compare_phase {
 	COMPARE_COMPLETE,
 	COMPARE_INTERRUPTED,
-	COMPARE_ASKING, /* the server, which paths have changed */
-	COMPARE_NODES,  /* all live nodes, if it has not said that */
-	COMPARE_NAMES,  /* the directories that the walk has found; then the end */
+	COMPARE_GOING_BACK, /* it starts again in the next turn of the loop */
+	COMPARE_ASKING,     /* the server, which paths have changed */
+	COMPARE_NODES,      /* all live nodes, if it has not said that */
+	COMPARE_NAMES,      /* the directories that the walk has found; then the end */
 };
 
 /* A path to be compared. */
@@ -35,6 +36,7 @@ struct compare_item {
 	bool has_new_acl;
 	bool lacks_attrs; /* the cache can't tell whether they have changed */
 	zxid_t czxid;     /* of the node, or of what was known by that name; or 0 */
+	zxid_t mzxid;     /* that the node has shown; or 0 */
 	char path[];
 };
 
@@ -50,6 +52,8 @@ struct compare {
 	zxid_t event_zxid;   /* of the last event on this connection */
 	zxid_t witness_zxid; /* this and the next: see src/zk/changed.h */
 	msec_t seen_ms;
+	bool has_gone_back; /* the servers count another history, so seen_zxid is 0 */
+	bool may_resume;    /* the session and its watch are those from before */
 
 	struct list waiting;
 	struct list asked;

@@ -73,8 +73,11 @@ void compare_keep_list(struct compare *compare, const struct znode *znode)
 	struct copied_list *old;
 
 	/* Watchers know nothing of a list that was read later. */
-	if (znode->children.count <= 0 || znode->use_count == 0 || compare->fs->znodes.one_shot ||
+	if (!znode->children_memory || znode->use_count == 0 || compare->fs->znodes.one_shot ||
 	    znode->children_pzxid > compare->told_zxid || find_old(compare, path))
+		return;
+	/* Without an empty list, the next one could be taken for the old one. A file needs none. */
+	if (znode->children.count == 0 && !node_of_key(compare->fs, NODE_DIR, path, NULL))
 		return;
 	old = copy_list(path, &znode->children);
 	map_insert(&compare->old_lists, &old->by_path, bytes_of_text(old->path));
@@ -179,7 +182,7 @@ static void add_name(struct compare *compare, struct bytes path, bool was_known)
 	item->was_known = was_known;
 }
 
-/* A live node is compared by itself. */
+/* A live node is compared by itself. One-shot watches find new names without an old list. */
 static void take_name(struct compare *compare, struct names *names, struct bytes name)
 {
 	struct new_name *indexed = find_new(names, name);
@@ -196,7 +199,8 @@ static void take_name(struct compare *compare, struct names *names, struct bytes
 	node = node_of_path(compare->fs, path);
 	if (!compare_takes_node(compare, node) && !(node && node_is_unborn(node))) {
 		if (names->stage == ASKING)
-			add_name(compare, path, indexed && indexed->is_old);
+			add_name(compare, path,
+				 indexed ? indexed->is_old : compare->fs->znodes.one_shot);
 		else if (is_up_to_date(compare, names))
 			compare_name_gone(compare, path);
 		else

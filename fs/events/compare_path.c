@@ -153,6 +153,11 @@ void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes
 
 /* ---- differences ---- */
 
+bool compare_has_gone_back(const struct compare *compare)
+{
+	return compare->has_gone_back;
+}
+
 static bool is_changed(const struct compare_item *item, const struct zk_stat *stat)
 {
 	const struct compare *compare = item->compare;
@@ -177,7 +182,8 @@ bool compare_is_unchanged(const struct compare_item *item, const struct zk_stat 
 	zxid_t seen_zxid = item->compare->seen_zxid;
 
 	return (!item->czxid || stat->czxid == item->czxid) && stat->mzxid <= seen_zxid &&
-	       stat->pzxid <= seen_zxid && !(stat->aversion > 0 && stat->ephemeral_owner);
+	       (!item->mzxid || stat->mzxid == item->mzxid) && stat->pzxid <= seen_zxid &&
+	       !(stat->aversion > 0 && stat->ephemeral_owner);
 }
 
 static void compare_attrs(const struct compare_item *item, struct znode *znode)
@@ -193,12 +199,24 @@ void compare_name_gone(struct compare *compare, struct bytes path)
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 }
 
+/* Whether watchers know this very znode. In another history, the name has to do. */
+static bool is_known(const struct compare_item *item, const struct zk_stat *stat)
+{
+	const struct compare *compare = item->compare;
+	struct bytes path = bytes_of_text(item->path);
+
+	if (!compare->has_gone_back)
+		return stat->czxid <= compare->seen_zxid;
+	return (item->was_known && !path_ring_has(&compare->deleted, path)) ||
+	       compare_was_told(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+}
+
 static void compare_name(const struct compare_item *item, struct znode *znode)
 {
 	struct compare *compare = item->compare;
 	struct bytes path = bytes_of_text(item->path);
 
-	if (znode->stat.czxid <= compare->seen_zxid) {
+	if (is_known(item, &znode->stat)) {
 		if (is_changed(item, &znode->stat))
 			compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
 		else if (znode->stat.pzxid > compare->seen_zxid && !compare->fs->znodes.one_shot)

@@ -21,7 +21,6 @@
  * An observer can't found an ensemble. A restore leaves it empty, and the voters supply its data.
  */
 enum {
-	RESTORE_EPOCH_MARGIN = 10000,
 	/* Epochs end at INT32_MAX, and each later election needs one. */
 	RESTORE_EPOCH_MAX = INT32_MAX - 1000000,
 };

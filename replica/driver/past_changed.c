@@ -28,7 +28,7 @@ enum {
 /* The time of a change may be so much later than the moment when a client saw it. */
 enum { OWN_CLOCK_SLACK_MS = 20, LEADER_CLOCK_SLACK_MS = 2000 };
 
-static const char foreign[] = "the client has seen changes that this server lacks";
+static const char foreign[] = ZK_CHANGED_FOREIGN;
 
 /* The znode of a path after the last transaction. */
 enum outcome { NOT_LOOKED_UP, MISSING, READABLE, UNREADABLE };

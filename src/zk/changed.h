@@ -38,6 +38,8 @@
  * the session timeout, or after ZK_CHANGED_WAIT_MS_MAX if that is less.
  */
 #define ZK_CHANGED_PATH "/zookeeper//changed"
+/* The refusal of a server that lags behind the client, or has another history. */
+#define ZK_CHANGED_FOREIGN "the client has seen changes that this server lacks"
 
 enum { ZK_CHANGED_COUNT_MAX = 4096, ZK_CHANGED_WAIT_MS_MAX = 1000 };
 

@@ -15,6 +15,9 @@ typedef int64_t zxid_t;
 
 typedef int64_t session_id_t;
 
+/* A restore begins at least this many epochs later (replica/data/restore.h). */
+enum { RESTORE_EPOCH_MARGIN = 10000 };
+
 static inline uint32_t zxid_epoch(zxid_t zxid)
 {
 	return (uint32_t)((uint64_t)zxid >> 32);
