@@ -272,4 +272,21 @@ test_expect_success 'what is deleted and made anew elsewhere is the new one here
 	wait_for 5 'test "$(cat m2/again/child)" = third'
 EOT
 
+test_expect_success 'the first listing of an open directory has what came and went since the open' - <<\EOT
+	mkdir m1/opened && touch m1/opened/old &&
+	zk run <<-\EOF
+	import os
+	first, second, third = (os.open("m1/opened", os.O_RDONLY) for _ in range(3))
+	os.unlink("m1/opened/old")
+	with open("m1/opened/own", "w"):
+	    assert os.listdir(first) == ["own"]
+	zk.create("/opened/other")
+	os.fsync(second)
+	assert sorted(os.listdir(second)) == ["other", "own"]
+	zk.set("/opened", b"value")
+	os.fsync(third)
+	assert sorted(os.listdir(third)) == [".data", "other", "own"]
+	EOF
+EOT
+
 test_done

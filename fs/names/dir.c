@@ -70,7 +70,8 @@ struct stream {
 	size_t asking;
 	unsigned generation; /* of the snapshot */
 	int error;           /* of a question, until a READDIR reports it */
-	zxid_t czxid;        /* of the directory that was listed */
+	struct zk_stat stat; /* of the directory that was listed */
+	bool has_unborn;     /* the snapshot has files that the Stat does not show */
 	bool is_checked;     /* it is still there, though entries have gone */
 	bool is_checking;
 	bool has_moved; /* perhaps: entries are listed although their paths are gone */
@@ -231,7 +232,8 @@ static void take_children(struct stream *stream, const struct znode *znode)
 static void take_znode(struct stream *stream, const struct znode *znode)
 {
 	drop_entries(stream);
-	stream->czxid = znode->stat.czxid;
+	stream->stat = znode->stat;
+	stream->has_unborn = file_unborn_first(stream->dir);
 	take_dots(stream);
 	if (znode->stat.data_length > 0)
 		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
@@ -613,7 +615,7 @@ static void keep_all_entries(struct stream *stream)
 static void on_dir(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct stream *stream = data;
-	bool is_gone = code == ZK_NONODE || (!error && znode->stat.czxid != stream->czxid);
+	bool is_gone = code == ZK_NONODE || (!error && znode->stat.czxid != stream->stat.czxid);
 
 	if (is_gone && !(code == ZK_NONODE && stream->dir->is_removed))
 		keep_all_entries(stream);
@@ -725,13 +727,33 @@ struct rewinding {
 	bool is_plus;
 };
 
+static bool is_up_to_date(const struct stream *stream, const struct zk_stat *stat)
+{
+	return stat->pzxid == stream->stat.pzxid && stat->mzxid == stream->stat.mzxid &&
+	       !stream->has_unborn && !file_unborn_first(stream->dir);
+}
+
+/*
+ * A directory that has gone since opendir may have been renamed. Its first listing then shows the
+ * old names, as on_dir decides.
+ */
+static bool keeps_snapshot(const struct stream *stream, int32_t code, const struct znode *znode)
+{
+	if (stream->was_read || code != ZK_OK)
+		return !stream->was_read && code == ZK_NONODE;
+	return znode->stat.czxid == stream->stat.czxid ? is_up_to_date(stream, &znode->stat)
+						       : !node_is_root(stream->dir);
+}
+
 static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct rewinding *rewinding = data;
 	struct stream *stream = rewinding->stream;
 	struct request *request = rewinding->request;
 
-	if (error) {
+	if (keeps_snapshot(stream, code, znode)) {
+		begin_reading(stream, request, rewinding->size, 0, rewinding->is_plus);
+	} else if (error) {
 		request_reply_error(request, error);
 	} else {
 		take_znode(stream, znode);
@@ -755,7 +777,7 @@ void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, o
 		request_reply_error(request, ENOENT);
 		return;
 	}
-	if (offset > 0 || !stream->was_read || stream->dir->kind != NODE_DIR) {
+	if (offset > 0 || !stream->dir->attached || stream->dir->kind != NODE_DIR) {
 		begin_reading(stream, request, size, offset, is_plus);
 		return;
 	}

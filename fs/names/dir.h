@@ -5,8 +5,8 @@
 
 /*
  * Directory streams. A stream is a snapshot of the names, taken by opendir, and
- * again when it is read from the beginning a second time (rewinddir). Names that
- * come later aren't in it, and its offsets stay valid whatever is removed.
+ * renewed whenever it is read from the beginning. Names that come later aren't in
+ * it, and its offsets stay valid whatever is removed.
  *
  * A listing has the znode's children without lock contenders, the unborn files,
  * and .data where it isn't empty. Type and inode number are those of stat(2).
