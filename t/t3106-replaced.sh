@@ -310,4 +310,38 @@ test_expect_success 'a mv from outside of the mount, or during a disconnection, 
 	exec 4<&-
 EOT
 
+# replace_privately NAME: the target can't take the new mode in place, so it is created again.
+replace_privately () {
+	echo new >m1/new && chmod 600 m1/new && mv m1/new "m1/w/$1"
+}
+
+for mount in tree nodes
+do
+	test_expect_success "$mount: a target that is created again is deleted only for its own watchers" - <<-\EOT
+		echo old >m1/w/$mount.conf && sync $mount && cat $mount/w/$mount.conf &&
+		watch own -e delete_self $mount/w/$mount.conf &&
+		watch out -e create,delete,close_write $mount/w && replace_privately $mount.conf &&
+		wait_for 10 "grep CLOSE_WRITE out" && test_equal new "$(cat $mount/w/$mount.conf)" &&
+		raised out $mount/w "CREATE $mount/w/$mount.conf" "CLOSE_WRITE,CLOSE $mount/w/$mount.conf" &&
+		wait_for 10 "grep DELETE_SELF own" &&
+		rm m1/w/$mount.conf && wait_for 10 "grep 'DELETE $mount/w/$mount.conf' out"
+	EOT
+done
+
+test_expect_success 'so it is during a disconnection' - <<\EOT
+	start_proxy way && mount_zkfs away '' "$(cat way/addr)" &&
+	echo old >m1/w/held && echo old >m1/w/unheld && sync away && ls away/w && cat away/w/held &&
+	watch out -e create,delete away/w && stop_proxy way &&
+	replace_privately held && replace_privately unheld && start_proxy way && sync away &&
+	after_a_marker out away/w && sort out.before >actual &&
+	printf 'CREATE away/w/%s\n' held unheld >expected && test_cmp expected actual
+EOT
+
+test_expect_success 'and if the watcher may not read the new file' - <<\EOT
+	mount_zkfs owner auth=digest:alice:secret && echo old >owner/w/secret &&
+	sync tree && cat tree/w/secret && watch out -e create,delete tree/w &&
+	echo new >owner/new && chmod 600 owner/new && mv owner/new owner/w/secret &&
+	raised out tree/w "CREATE tree/w/secret" && test_fails_with denied cat tree/w/secret
+EOT
+
 test_done

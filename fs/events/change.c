@@ -272,6 +272,8 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 	parent = zk_path_parent(path);
 	znode_noticed(fs, parent);
 	fs->change->notice_count++;
+	fs->change->target_hash = notice.source_hash;
+	fs->change->is_target_raised = false;
 	if (type != ZK_EVENT_NODE_CREATED ||
 	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
 		return true;
@@ -288,8 +290,27 @@ uint64_t change_notice_count(const struct fs *fs)
 	return fs->change->notice_count;
 }
 
+/*
+ * Whether the event is the DELETED or the CREATED of a mv's target. Both are raised with the first,
+ * because the second does not come if the session may not read the new file.
+ */
+static bool is_of_replacement(struct change *change, enum zk_event_type type, struct bytes path)
+{
+	enum zk_event_type next =
+		change->is_target_raised ? ZK_EVENT_NODE_CREATED : ZK_EVENT_NODE_DELETED;
+	bool is_next = change->target_hash && type == next && !change_own_find(change, path) &&
+		       !fs_is_root(change->fs, path) &&
+		       change->target_hash == notice_hash_of_target(path);
+
+	change->is_target_raised = is_next && type == ZK_EVENT_NODE_DELETED;
+	if (!change->is_target_raised)
+		change->target_hash = 0;
+	return is_next;
+}
+
 void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
 {
+	bool is_replaced;
 	struct own *own;
 
 	if (bytes_is_null(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
@@ -307,13 +328,16 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 	if (take_notice(fs, type, path))
 		return;
 	forget(fs, type, path);
+	is_replaced = is_of_replacement(fs->change, type, path);
 	if (moves_event(fs->change->moves, type, path, zxid))
 		return;
 	change_tell_observer(fs, type, path, zxid);
 	own = own_of_event(fs->change, type, path);
-	if (own)
+	if (is_replaced && type == ZK_EVENT_NODE_DELETED)
+		change_raise_replacement(fs, path);
+	else if (own && !is_replaced)
 		list_append(&own->held, &held_new(fs, type, path)->link);
-	else
+	else if (!is_replaced)
 		take_event(fs, type, path, node_of_path(fs, path));
 }
 
@@ -321,6 +345,7 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 
 void change_disconnected(struct fs *fs)
 {
+	fs->change->target_hash = 0;
 	compare_interrupted(fs->change->compare);
 	/* Only attributes, which takes no lock; cached names end by their lifetimes. */
 	inval_all_inodes_soon(fs);
@@ -366,7 +391,9 @@ static void on_difference(void *data, enum zk_event_type type, struct bytes path
 	    (!compare_has_gone_back(fs->change->compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||
 	     node_of_path_live(fs, path)))
 		return;
-	if (own)
+	if (type == COMPARE_REPLACED)
+		change_raise_replacement(fs, path);
+	else if (own)
 		hold_difference(fs, own, type, path);
 	else
 		change_raise(fs, type, path, node_of_path(fs, path));

@@ -26,6 +26,9 @@ struct change {
 	struct moves *moves;
 	struct forgotten_record *forgotten; /* the table of change_forgotten.c; or NULL */
 	uint64_t notice_count;
+	uint64_t
+		target_hash; /* of the last notice, while the events may be those of its mv; or 0 */
+	bool is_target_raised;
 	unsigned awaited_count;     /* of the type checks in flight that a sync waits for */
 	change_observer_fn observe; /* or NULL */
 	void *observer_data;
@@ -71,6 +74,9 @@ void change_check_forgotten(struct fs *fs, struct bytes path);
 
 /* node: what was at path when the event, or the difference, came; or NULL. */
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node);
+
+/* A mv has deleted the file at path and created it again. */
+void change_raise_replacement(struct fs *fs, struct bytes path);
 
 /* The type has changed: another inode for the kernel, a DELETE and a CREATE for watchers. */
 void change_retype(struct fs *fs, struct node *node);

@@ -9,6 +9,7 @@
 #include "fs/events/inject.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
+#include "src/zk/rename_marker.h"
 
 /*
  * One-shot watches. Their events tell only that something is new. So the znode
@@ -105,6 +106,18 @@ static void tell_replaced(struct fs *fs, struct bytes path)
 		return;
 	tell_deleted(fs, path);
 	tell_created(fs, path);
+}
+
+static void tell_moved_over(struct fs *fs, struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+
+	if (is_left_to_own(fs, path))
+		return;
+	forget_announced(znode);
+	change_tell_observer(fs, ZK_EVENT_NODE_DELETED, path, -1);
+	change_tell_observer(fs, ZK_EVENT_NODE_CREATED, path, -1);
+	change_raise_replacement(fs, path);
 }
 
 struct listing {
@@ -226,7 +239,10 @@ static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
 	struct announced *announced = znode->announced;
 
 	if (announced->czxid != znode->stat.czxid) {
-		tell_replaced(fs, path);
+		if (rename_marker_is_shown_by_new(&znode->stat))
+			tell_moved_over(fs, znode);
+		else
+			tell_replaced(fs, path);
 		return;
 	}
 	if (announced->mzxid != znode->stat.mzxid && !is_left_to_own(fs, path)) {

@@ -72,21 +72,25 @@ static void detach_with_parts(struct fs *fs, struct node *node)
 }
 
 /* node is what was at path until then, or NULL. */
-static void take_deleted(struct fs *fs, struct bytes path, struct node *node)
+static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bool is_replaced)
 {
 	struct node *parent = live_dir(fs, zk_path_parent(path));
 	struct node *newer = node_of_path(fs, path);
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
-	compare_deleted(fs->change->compare, path);
+	if (!is_replaced)
+		compare_deleted(fs->change->compare, path);
 	compare_drop_forgotten(fs->change->compare, path);
 	change_drop_forgotten(fs, path);
 	if (node)
 		node_hold(node);
 	if (parent) {
 		inval_inode(fs, parent->nodeid);
-		inject_deleted(fs, parent, path, node, node && node_is_dir(node));
+		if (is_replaced && !(node && node_is_dir(node)))
+			inject_replaced(fs, parent, path, node);
+		else
+			inject_deleted(fs, parent, path, node, node && node_is_dir(node));
 		/* An own create has been faster: the CREATE must come last. */
 		if (newer && newer != node)
 			inject_created(fs, parent, path);
@@ -341,7 +345,7 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 		if (fs_is_root(fs, path))
 			take_root(fs, true);
 		else
-			take_deleted(fs, path, node);
+			take_deleted(fs, path, node, false);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
 		change_raise_value(fs, path);
@@ -349,6 +353,15 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 	default:
 		break;
 	}
+}
+
+void change_raise_replacement(struct fs *fs, struct bytes path)
+{
+	compare_told(fs->change->compare, ZK_EVENT_NODE_DELETED, path);
+	compare_told(fs->change->compare, ZK_EVENT_NODE_CREATED, path);
+	former_tell(fs, ZK_EVENT_NODE_DELETED, path);
+	take_deleted(fs, path, node_of_path(fs, path), true);
+	take_created(fs, path);
 }
 
 /* ---- .zkfs/events ---- */

@@ -45,6 +45,9 @@ enum {
 
 struct compare;
 
+/* A difference that no watch event has: a mv has deleted the file and created it again. */
+#define COMPARE_REPLACED ZK_EVENT_NONE
+
 typedef void (*compare_difference_fn)(void *data, enum zk_event_type type, struct bytes path);
 
 struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, void *data);

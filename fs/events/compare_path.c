@@ -6,6 +6,7 @@
 #include "fs/events/compare_impl.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/rename_marker.h"
 
 /* A note about a path; each map of notes uses some of the fields. */
 struct note {
@@ -199,6 +200,20 @@ void compare_name_gone(struct compare *compare, struct bytes path)
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 }
 
+/* The path has another znode. True: a mv has created that, and it is raised as a replacement. */
+static bool take_replacement(const struct compare_item *item, const struct zk_stat *stat)
+{
+	struct fs *fs = item->compare->fs;
+	struct bytes path = bytes_of_text(item->path);
+
+	if (!rename_marker_is_shown_by_new(stat) || fs->znodes.one_shot ||
+	    change_own_find(fs->change, path) || is_gone_by_us(item->compare, path) ||
+	    compare_was_told(item->compare, ZK_EVENT_NODE_DELETED, path))
+		return false;
+	item->compare->on_difference(item->compare->data, COMPARE_REPLACED, path);
+	return true;
+}
+
 /* Whether watchers know this very znode. In another history, the name has to do. */
 static bool is_known(const struct compare_item *item, const struct zk_stat *stat)
 {
@@ -228,8 +243,11 @@ static void compare_name(const struct compare_item *item, struct znode *znode)
 	    compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))
 		return;
 	if (item->was_known && item->czxid != znode->stat.czxid &&
-	    !path_ring_has(&compare->deleted, path))
+	    !path_ring_has(&compare->deleted, path)) {
+		if (take_replacement(item, &znode->stat))
+			return;
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
+	}
 	compare_tell(compare, ZK_EVENT_NODE_CREATED, path);
 }
 
@@ -252,6 +270,8 @@ static void compare_node(const struct compare_item *item, struct znode *znode)
 	const struct zk_stat *stat = &znode->stat;
 
 	if (item->czxid && stat->czxid != item->czxid && !is_made_by_us(compare, path, stat)) {
+		if (take_replacement(item, stat))
+			return;
 		/* After a missed DELETED, the CREATED must come last, even if it was told. */
 		if (compare_node_gone(item) ||
 		    !compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))

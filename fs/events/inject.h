@@ -44,7 +44,12 @@ void inject_created(struct fs *fs, struct node *dir, struct bytes path);
 /* node is what the kernel had under that name; NULL if nothing is known of it. */
 void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct node *node,
 		    bool was_dir);
-/* The same for the detached node of dir/.data. It is left out if too many changes wait. */
+/*
+ * The same for a file that a mv has replaced by a new znode. As on a local disk, only the watchers
+ * of its inode hear of a deletion. inject_created has to follow.
+ */
+void inject_replaced(struct fs *fs, struct node *dir, struct bytes path, struct node *node);
+/* A deletion of the detached node of dir/.data. It is left out if too many changes wait. */
 void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data);
 void inject_modified(struct fs *fs, struct node *node);
 /* The same for path in the live directory dir, of which the kernel holds nothing but perhaps a

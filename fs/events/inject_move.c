@@ -44,6 +44,15 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	node_drop(fs, aside);
 }
 
+void inject_replaced(struct fs *fs, struct node *dir, struct bytes path, struct node *node)
+{
+	/* A comparison of lists would not find the new file. */
+	if (!inject_commands_for(fs, dir))
+		inject_deleted(fs, dir, path, node, false);
+	else if (node)
+		inject_former(fs, node, ZK_EVENT_NODE_DELETED);
+}
+
 void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
 {
 	struct commands *commands = inject_commands_for(fs, dir);

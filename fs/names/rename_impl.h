@@ -33,7 +33,9 @@ struct renaming {
 	struct zk_stat stat; /* the source's */
 	bool has_marker;     /* in the multi that was sent last */
 	bool omits_marker;   /* the server has refused it */
-	size_t source_at;    /* the position of the first operation on the source in that multi */
+	bool omits_notice;   /* the same for the notice before a TARGET_EXPOSED */
+	size_t target_at;    /* the position of the first operation on the target in that multi */
+	size_t source_at;    /* the same for the source */
 	struct buf acl_memory;
 	struct zk_acls acls;       /* the source's; then those to create the target with */
 	struct attrs attrs;        /* the source's; then the target's */

@@ -18,6 +18,7 @@
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 
 enum { RENAME_TRIES_MAX = 5, TARGET_TRIES_MAX = 100, MARKER_OPERATIONS = 2 };
@@ -186,7 +187,7 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 		rename_finish(renaming, 0);
 }
 
-/* Whether the multi failed by a change. Operation 0 is on the target. */
+/* Whether the multi failed by a change. */
 static bool is_worth_another_try(const struct renaming *renaming, int32_t code, size_t at)
 {
 	if (renaming->tries - renaming->target_tries >= RENAME_TRIES_MAX)
@@ -201,7 +202,8 @@ static bool is_worth_another_try(const struct renaming *renaming, int32_t code, 
 /* A name can be replaced whatever file it has now, but .data needs a new lookup. */
 static bool is_target_replaced(const struct renaming *renaming, int32_t code, size_t at)
 {
-	return code == ZK_BADVERSION && at == 0 && renaming->target != TARGET_DATA;
+	return code == ZK_BADVERSION && at == renaming->target_at &&
+	       renaming->target != TARGET_DATA;
 }
 
 static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
@@ -222,6 +224,12 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
 	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
 	if (is_target_replaced(renaming, code, at) && renaming->target_tries++ < TARGET_TRIES_MAX) {
+		rename_begin_again(renaming);
+		return;
+	}
+	/* A quota may forbid the notice. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED && at < renaming->target_at) {
+		renaming->omits_notice = true;
 		rename_begin_again(renaming);
 		return;
 	}
@@ -272,18 +280,38 @@ static void keep_counter(struct renaming *renaming, struct zk_request *zk_reques
 			    count - renaming->has_marker);
 }
 
-static void add_marker(struct renaming *renaming, struct zk_request *zk_request)
+static struct rename_marker marker_with(const struct renaming *renaming, uint64_t hash)
 {
-	const struct rename_marker marker = {
+	return (struct rename_marker){
 		.session = (uint64_t)zk_client_session_id(client_session(renaming->fs->client)),
-		.source_hash = rename_marker_hash(from_path(renaming)),
+		.source_hash = hash,
 	};
+}
+
+/* Create and delete a znode, and free its path. */
+static void add_brief_znode(struct zk_request *zk_request, char *path)
+{
 	const struct zk_acls open = zk_acls_open();
-	char *path = rename_marker_path(to_path(renaming), &marker);
 
 	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
 	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
 	free(path);
+}
+
+static void add_marker(const struct renaming *renaming, struct zk_request *zk_request)
+{
+	struct rename_marker marker =
+		marker_with(renaming, rename_marker_hash(from_path(renaming)));
+
+	add_brief_znode(zk_request, rename_marker_path(to_path(renaming), &marker));
+}
+
+static void add_notice(const struct renaming *renaming, struct zk_request *zk_request)
+{
+	struct rename_marker notice =
+		marker_with(renaming, notice_hash_of_target(to_path(renaming)));
+
+	add_brief_znode(zk_request, notice_path(zk_path_parent(to_path(renaming)), &notice));
 }
 
 static void build(struct renaming *renaming, struct zk_request *ret_request)
@@ -292,6 +320,9 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 
 	zk_request_multi_begin(ret_request);
 	renaming->skips.is_used = false;
+	if (renaming->target == TARGET_EXPOSED && !renaming->omits_notice)
+		add_notice(renaming, ret_request);
+	renaming->target_at = (size_t)ret_request->part_count;
 	if (renaming->target == TARGET_EXPOSED) {
 		zk_request_multi_delete(ret_request, to_path(renaming), -1);
 		zk_request_expect(ret_request, to_path(renaming), renaming->target_czxid);
@@ -349,9 +380,11 @@ void rename_submit(struct renaming *renaming)
 	renaming->has_marker = can_have_marker(renaming);
 	build(renaming, &zk_request);
 	if (zk_request_size(&zk_request) > fs_request_size_max(fs) &&
-	    (skip_after_overflow(&renaming->skips) || renaming->has_marker)) {
+	    (skip_after_overflow(&renaming->skips) || renaming->has_marker ||
+	     renaming->target_at > 0)) {
 		zk_request_release(&zk_request);
 		renaming->has_marker = false;
+		renaming->omits_notice = true;
 		build(renaming, &zk_request);
 	}
 	if (zk_request_size(&zk_request) > fs_request_size_max(fs)) {

@@ -36,6 +36,11 @@ char *notice_path(struct bytes parent, const struct rename_marker *notice)
 	return path_with(parent.size > 1 ? parent : bytes_of("", 0), notice, notice_suffix);
 }
 
+uint64_t notice_hash_of_target(struct bytes path)
+{
+	return ~rename_marker_hash(path);
+}
+
 void notice_build(struct zk_request *request, struct bytes parent,
 		  const struct rename_marker *notice)
 {
@@ -91,4 +96,9 @@ bool notice_parse(struct bytes path, struct rename_marker *ret_notice)
 bool rename_marker_is_shown_by(const struct zk_stat *stat)
 {
 	return stat->pzxid == stat->mzxid && stat->mzxid != stat->czxid;
+}
+
+bool rename_marker_is_shown_by_new(const struct zk_stat *stat)
+{
+	return stat->pzxid == stat->czxid && stat->cversion != 0 && stat->num_children == 0;
 }

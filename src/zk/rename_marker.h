@@ -36,6 +36,8 @@ bool rename_marker_parse(struct bytes path, struct rename_marker *ret_marker);
 
 /* Whether the last change of the value was a mv over an existing file. */
 bool rename_marker_is_shown_by(const struct zk_stat *stat);
+/* Whether a mv has created the znode, and no child has come or gone since. */
+bool rename_marker_is_shown_by_new(const struct zk_stat *stat);
 
 /*
  * A notice is the same kind of child, with the number 2147483646. It reports that the stored
@@ -44,9 +46,13 @@ bool rename_marker_is_shown_by(const struct zk_stat *stat);
  *
  * NOTICE_OF_REMOVAL in place of the session says that the mode was removed on purpose, so a mount
  * need not keep the znode private.
+ *
+ * A mv that has to delete its target and create it again begins with a notice in the target's
+ * directory, which has notice_hash_of_target. So the deletion is known to be no removal.
  */
 #define NOTICE_OF_REMOVAL UINT64_MAX
 char *notice_path(struct bytes parent, const struct rename_marker *notice);
+uint64_t notice_hash_of_target(struct bytes path);
 /* The multi that creates and deletes it. */
 void notice_build(struct zk_request *request, struct bytes parent,
 		  const struct rename_marker *notice);

@@ -50,6 +50,10 @@ void inject_deleted(struct fs *fs, struct node *dir, struct bytes path, struct n
 	free(text);
 }
 
+void inject_replaced(struct fs *fs, struct node *dir, struct bytes path, struct node *node)
+{
+}
+
 void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
 {
 }
