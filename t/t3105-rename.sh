@@ -192,7 +192,7 @@ test_expect_success 'mv FILE D/.data makes it the value of D' - <<\EOT
 	mv m1/value m1/holder/.data &&
 	test_equal newer "$(cat m1/holder/.data)" &&
 	sync m2 &&
-	test_equal newer "$(cat m2/holder/.data)"
+	test_equal newer "$(cat m2/holder)"
 EOT
 
 test_expect_success 'a locked file is busy, and a contender is not to be moved' - <<\EOT

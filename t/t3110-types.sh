@@ -53,7 +53,8 @@ test_expect_success '.data of null data is ENOENT; creating it sets it, removing
 	! test -e m1/holder/.data &&
 	echo held >m1/holder/.data &&
 	test_equal held "$(zk get /holder)" &&
-	wait_for 5 'test "$(cat m2/holder/.data)" = held' &&
+	wait_for 5 'test "$(cat m2/holder)" = held' &&
+	test_equal held "$(cat m1/holder/.data)" &&
 	rm m1/holder/.data &&
 	zk null /holder &&
 	test -d m1/holder &&
@@ -88,6 +89,22 @@ test_expect_success 'what this mount has shown as a directory stays one until rm
 	test -d m1/sticky &&
 	rmdir m1/sticky &&
 	! zk exists /sticky
+EOT
+
+test_expect_success INOTIFYWAIT 'a znode that gets its value after its creation is a file' - <<\EOT
+	mount_for_now nodes watch=nodes && mount_for_now quiet noinotify &&
+	for mount in m1 nodes quiet
+	do
+		zk create /later-$mount && sync $mount && test -d $mount/later-$mount &&
+		zk set /later-$mount value && sync $mount &&
+		test_equal value "$(cat $mount/later-$mount)" &&
+		test_equal $mount/later-$mount "$(find $mount -maxdepth 1 -name later-$mount -type f)" ||
+			return 1
+	done &&
+	mkdir m1/watched && watch out -e create,delete m1/watched &&
+	zk create /watched/config && wait_for 10 'grep CREATE,ISDIR out' &&
+	zk set /watched/config '' && wait_for 10 'grep "CREATE m1/watched/config" out' &&
+	test -f m1/watched/config
 EOT
 
 test_expect_success 'the root is always a directory; its value is in .data' - <<\EOT
@@ -183,7 +200,7 @@ test_expect_success 'emptydir: an empty file of others becomes one here when it 
 	sync e1 &&
 	test -d e1/held &&
 	echo value >m1/held/.data &&
-	wait_for 5 'test "$(cat e1/held/.data)" = value'
+	wait_for 5 'test "$(cat e1/held)" = value'
 EOT
 
 # ---------------------------------------------------------------- names

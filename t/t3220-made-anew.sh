@@ -33,7 +33,7 @@ EOT
 test_expect_success 'a directory that was seen before its creation was raised stays one' - <<\EOT
 	mkdir m/late && watch out -e create -e delete m/late && hold_notifier m &&
 	zk create /late/first && zk create /late/d && test -d m/late/d &&
-	zk set /late/d value && sync m &&
+	zk create /late/d/child && zk delete /late/d/child && zk set /late/d value && sync m &&
 	kill -s CONT "$notifier" && after_a_marker out m/late &&
 	test_grep 'CREATE,ISDIR m/late/d' out.before &&
 	test_equal value "$(cat m/late/d/.data)"

@@ -118,7 +118,7 @@ test_expect_success 'a watch can be set on a name that was just replaced or remo
 EOT
 
 test_expect_success 'the removal of .data raises an event' - <<\EOT
-	mkdir a/valued && echo value >a/valued/.data && sync b && watch out -e delete b/valued &&
+	mkdir -p a/valued/child && echo value >a/valued/.data && sync b && watch out -e delete b/valued &&
 	rm a/valued/.data && wait_for 30 'grep "DELETE b/valued/.data" out'
 EOT
 

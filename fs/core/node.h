@@ -136,6 +136,7 @@ struct node {
 	unsigned locked_inode;
 	struct list unborn;     /* NODE_DIR, NODE_MODE: unborn files in it (fs/file/file.h) */
 	bool is_empty_dir;      /* it is a directory by znode_is_empty_dir alone */
+	bool has_own_data;      /* NODE_DIR: its value was set through this mount */
 	unsigned lister_count;  /* NODE_DIR: streams that are not at their ends */
 	msec_t listed_ms;       /* loop time when one of them was opened or read last */
 	unsigned move_count;    /* by own renames */

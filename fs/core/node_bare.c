@@ -81,7 +81,7 @@ static bool fits(const struct node *node)
 	bool has_leftovers = node->due.has || node->loses_setuid || node->lacks_writes ||
 			     node->remains || node->successor || node->is_replaced ||
 			     node->is_unlinked || node->is_misplaced || node->is_former ||
-			     node->stale_until || node->is_being_set;
+			     node->stale_until || node->is_being_set || node->has_own_data;
 
 	return node->attached && (node->kind == NODE_FILE || node->kind == NODE_DIR) &&
 	       !has_leftovers && !list_is_linked(&node->retype_link);

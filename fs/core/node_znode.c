@@ -5,13 +5,28 @@
 #include "fs/core/place.h"
 #include "src/zk/path.h"
 
+static bool has_value(const struct znode *znode)
+{
+	return znode->stat.data_length > 0 ||
+	       ((znode->known & ZNODE_DATA) && !znode->value->is_null);
+}
+
+/*
+ * rm -r must be able to finish with rmdir, and the writer of .data to read it. But clients often
+ * create a znode with null data, and then set its value. That is a file.
+ */
+static bool stays_dir(const struct node *node, const struct znode *znode)
+{
+	return node->kind == NODE_DIR && node->czxid == znode->stat.czxid &&
+	       (znode->stat.cversion != 0 || node->has_own_data || !has_value(znode));
+}
+
 bool node_shows_dir(const struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 	const struct node *node = node_of_path(fs, path);
 
-	/* A directory stays one: rm -r must be able to finish with rmdir. */
-	if (node && node->kind == NODE_DIR && node->czxid == znode->stat.czxid)
+	if (node && stays_dir(node, znode))
 		return true;
 	return fs_is_root(fs, path) || znode_is_shown_as_dir(fs, znode);
 }

@@ -51,8 +51,11 @@ static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
 
 void change_own_begin(struct fs *fs, enum zk_event_type kind, struct bytes path)
 {
+	struct node *node = kind == ZK_EVENT_NODE_DATA_CHANGED ? node_of_path(fs, path) : NULL;
 	struct own *own = change_own_find(fs->change, path);
 
+	if (node && node_is_dir(node))
+		node->has_own_data = true;
 	if (!own) {
 		own = mem_zalloc(sizeof(*own));
 		own->path = bytes_dup(path);

@@ -143,7 +143,10 @@ static bool has_other_type(const struct fs *fs, const struct forgotten_record *r
 {
 	if (znode_is_shown_as_dir(fs, znode))
 		return !record->is_dir;
-	return record->is_dir ? record->is_empty_dir : record->is_link != node_shows_link(znode);
+	if (record->is_dir)
+		return record->is_empty_dir ||
+		       (znode->stat.cversion == 0 && znode->stat.version != 0 && !znode->refused);
+	return record->is_link != node_shows_link(znode);
 }
 
 bool change_compare_forgotten(struct fs *fs, const struct znode *znode)

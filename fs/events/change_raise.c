@@ -120,8 +120,11 @@ static bool has_other_type(const struct fs *fs, const struct node *node, const s
 {
 	if (znode_is_shown_as_dir(fs, znode))
 		return node->kind == NODE_FILE;
-	return node->is_empty_dir || (node->kind == NODE_FILE && !node_is_unborn(node) &&
-				      node->is_link != node_shows_link(znode));
+	if (node->kind == NODE_DIR)
+		return node->is_empty_dir ||
+		       (node->czxid == znode->stat.czxid && !node_shows_dir(fs, znode));
+	return node->kind == NODE_FILE && !node_is_unborn(node) &&
+	       node->is_link != node_shows_link(znode);
 }
 
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)

@@ -173,7 +173,8 @@ void attr_get(struct request *request, struct node *node)
 		gone_getattr(request, node);
 		return;
 	}
-	if ((node->kind == NODE_FILE && !node->file) || node->is_empty_dir)
+	if ((node->kind == NODE_FILE && !node->file) || node->is_empty_dir ||
+	    (node->kind == NODE_DIR && node->stat.cversion == 0))
 		znode_get_shown(request->fs, bytes_of_text(node->path), on_shown,
 				query_begin(request, node));
 	else

@@ -356,9 +356,8 @@ static void take_type(const struct fs *fs, struct entry *entry, struct bytes pat
 {
 	enum node_kind kind;
 
-	/* A directory stays one until the kernel has forgotten it (node_of_znode). */
-	if (node && node->czxid == znode->stat.czxid && node->kind == NODE_DIR)
-		kind = NODE_DIR;
+	if (node && node->kind == NODE_DIR)
+		kind = node_shows_dir(fs, znode) ? NODE_DIR : NODE_FILE;
 	else
 		kind = znode_is_shown_as_dir(fs, znode) ? NODE_DIR : NODE_FILE;
 	entry->state = ENTRY_KNOWN;

@@ -110,6 +110,12 @@ void inject_resume(struct fs *fs)
 {
 }
 
+/* All values are "x", so only a node can make a directory of a znode without children. */
+bool node_shows_dir(const struct fs *fs, const struct znode *znode)
+{
+	return node_of_key(fs, NODE_DIR, bytes_of_text(znode->path), NULL);
+}
+
 void inval_inode(struct fs *fs, uint64_t nodeid)
 {
 }

@@ -108,11 +108,6 @@ void inject_follow_dirs(struct fs *of)
 {
 }
 
-bool node_shows_dir(const struct fs *of, const struct znode *znode)
-{
-	return false;
-}
-
 void gone_refuse(struct request *refused, struct node *node)
 {
 	fail();
