@@ -294,6 +294,10 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		znode->readable = false;
 	if (error == 0)
 		znode_note_confirmed(fs, znode, asking->sent_ms);
+	/* Without a node, nothing else would arm the watch again, or tell of the change. */
+	if (reply->outcome != ZK_OUTCOME_REPLIED && !fs->session_live &&
+	    (asking->is_arming || znode->changed) && !list_is_linked(&znode->arming))
+		list_append(&fs->znodes.to_arm, &znode->arming);
 	free(asking);
 	if (question != ASK_EXISTS)
 		znode->refused = code == ZK_NOAUTH;
@@ -511,7 +515,7 @@ static void arm_next(struct fs *fs)
 	struct znode_cache *cache = &fs->znodes;
 	struct list *first;
 
-	while (!fs->is_stale && cache->arming_count < ZNODE_ARMING_MAX &&
+	while (fs->session_live && cache->arming_count < ZNODE_ARMING_MAX &&
 	       (first = list_first(&cache->to_arm))) {
 		struct znode *znode = list_item(first, struct znode, arming);
 

@@ -60,7 +60,7 @@ static void tell_changed(struct fs *fs, struct bytes path)
 {
 	struct znode *znode = znode_peek(fs, path);
 
-	if (!znode || !znode->changed)
+	if (!znode || !znode->changed || node_of_path_live(fs, path))
 		return;
 	znode->changed = false;
 	tell(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
@@ -364,7 +364,12 @@ static void look(struct fs *fs, enum zk_event_type type, struct bytes path)
 
 void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
+	const struct node *node = node_of_path_live(fs, path);
+
 	look(fs, type, path);
+	/* The kernel may forget the file before the answer comes. */
+	if (node && type == ZK_EVENT_NODE_DATA_CHANGED && !change_own_find(fs->change, path))
+		node->znode->changed = true;
 	if (!is_watched_by_name(fs, path))
 		return;
 	if (type == ZK_EVENT_NODE_CHILDREN_CHANGED) {

@@ -43,6 +43,7 @@ static void take_created(struct fs *fs, struct bytes path)
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
+	compare_created(fs->change->compare, path);
 	change_drop_forgotten(fs, path);
 	if (change_is_forgotten_file(fs, zk_path_parent(path)))
 		change_retype_forgotten(fs, zk_path_parent(path));
@@ -79,7 +80,7 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bo
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
-	if (!is_replaced)
+	if (!newer || newer == node)
 		compare_deleted(fs->change->compare, path);
 	compare_drop_forgotten(fs->change->compare, path);
 	change_drop_forgotten(fs, path);

@@ -100,5 +100,7 @@ void compare_told(struct compare *compare, enum zk_event_type type, struct bytes
 
 /* The end of path has been told; the comparison of an old list doesn't repeat it. */
 void compare_deleted(struct compare *compare, struct bytes path);
+/* Its creation has been told since. */
+void compare_created(struct compare *compare, struct bytes path);
 
 #endif

@@ -34,9 +34,10 @@ struct compare_item {
 	bool is_dir;
 	bool is_named; /* by the server, as changed */
 	bool has_new_acl;
-	bool lacks_attrs; /* the cache can't tell whether they have changed */
-	zxid_t czxid;     /* of the node, or of what was known by that name; or 0 */
-	zxid_t mzxid;     /* that the node has shown; or 0 */
+	bool lacks_attrs;   /* the cache can't tell whether they have changed */
+	zxid_t czxid;       /* of the node, or of what was known by that name; or 0 */
+	zxid_t mzxid;       /* that the node has shown; or 0 */
+	zxid_t listed_zxid; /* the pzxid of an old list that has the name; or 0 */
 	char path[];
 };
 
@@ -75,7 +76,7 @@ struct compare {
 	struct list names;
 	struct map forgotten; /* see compare_forgotten.c */
 
-	struct path_ring deleted; /* the ends that were told */
+	struct path_ring deleted; /* the ends that were told, with the last zxid by then */
 	struct map own;           /* notes of own writes during a comparison */
 	struct map told;          /* of what was told during a comparison */
 };
@@ -93,8 +94,8 @@ bool compare_takes_node(const struct compare *compare, const struct node *node);
 bool compare_is_unchanged(const struct compare_item *item, const struct zk_stat *stat);
 /* Tell how the answer differs from what watchers know. */
 void compare_answer(const struct compare_item *item, int32_t code, struct znode *znode);
-/* A name that watchers may have known does not exist. */
-void compare_name_gone(struct compare *compare, struct bytes path);
+/* A name that watchers may have known does not exist. It did at existed_zxid. */
+void compare_name_gone(struct compare *compare, struct bytes path, zxid_t existed_zxid);
 void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes path);
 bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path);
 

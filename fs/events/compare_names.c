@@ -15,6 +15,7 @@
 struct copied_list {
 	struct map_entry by_path; /* in compare->old_lists, if it is an old one */
 	struct jute_strings names;
+	zxid_t pzxid;
 	char path[];
 };
 
@@ -30,7 +31,6 @@ struct names {
 	size_t at; /* in the list of that stage */
 	struct copied_list *old;
 	struct copied_list *new;
-	zxid_t pzxid; /* of the new list */
 	bool is_gone; /* the root */
 	struct map index;
 	struct new_name *indexed;
@@ -80,6 +80,7 @@ void compare_keep_list(struct compare *compare, const struct znode *znode)
 	if (znode->children.count == 0 && !node_of_key(compare->fs, NODE_DIR, path, NULL))
 		return;
 	old = copy_list(path, &znode->children);
+	old->pzxid = znode->children_pzxid;
 	map_insert(&compare->old_lists, &old->by_path, bytes_of_text(old->path));
 }
 
@@ -120,7 +121,7 @@ void compare_begin_names(struct compare *compare, struct bytes path, const struc
 	names = mem_zalloc(sizeof(*names));
 	names->old = has_changed ? find_old(compare, path) : NULL;
 	names->new = copy_list(path, dir ? &dir->children : &(struct jute_strings){0});
-	names->pzxid = dir ? dir->stat.pzxid : 0;
+	names->new->pzxid = dir ? dir->stat.pzxid : 0;
 	names->is_gone = !dir;
 	names->stage = names->old ? INDEXING_NEW : ASKING;
 	map_init(&names->index);
@@ -171,15 +172,17 @@ static bool is_up_to_date(const struct compare *compare, const struct names *nam
 
 	if (names->is_gone)
 		return !compare_was_told(compare, ZK_EVENT_NODE_CREATED, path);
-	return stat && stat->pzxid == names->pzxid;
+	return stat && stat->pzxid == names->new->pzxid;
 }
 
-static void add_name(struct compare *compare, struct bytes path, bool was_known)
+static void add_name(struct compare *compare, const struct names *names, struct bytes path,
+		     bool was_known)
 {
 	struct compare_item *item = compare_add(compare, path);
 
 	item->is_name = true;
 	item->was_known = was_known;
+	item->listed_zxid = was_known && names->old ? names->old->pzxid : 0;
 }
 
 /* A live node is compared by itself. One-shot watches find new names without an old list. */
@@ -199,12 +202,12 @@ static void take_name(struct compare *compare, struct names *names, struct bytes
 	node = node_of_path(compare->fs, path);
 	if (!compare_takes_node(compare, node) && !(node && node_is_unborn(node))) {
 		if (names->stage == ASKING)
-			add_name(compare, path,
+			add_name(compare, names, path,
 				 indexed ? indexed->is_old : compare->fs->znodes.one_shot);
 		else if (is_up_to_date(compare, names))
-			compare_name_gone(compare, path);
+			compare_name_gone(compare, path, names->old->pzxid);
 		else
-			add_name(compare, path, true);
+			add_name(compare, names, path, true);
 	}
 	free(text);
 }

@@ -5,6 +5,7 @@
 #include "fs/events/change_impl.h"
 #include "fs/events/compare_impl.h"
 #include "src/base/mem.h"
+#include "src/base/number.h"
 #include "src/zk/code.h"
 #include "src/zk/rename_marker.h"
 
@@ -127,8 +128,6 @@ static bool is_changed_by_us(const struct compare *compare, struct bytes path,
 
 void compare_told(struct compare *compare, enum zk_event_type type, struct bytes path)
 {
-	if (type == ZK_EVENT_NODE_CREATED)
-		path_ring_remove(&compare->deleted, path);
 	if (compare->phase != COMPARE_COMPLETE)
 		note_get(&compare->told, path)->told |= 1u << type;
 }
@@ -142,7 +141,26 @@ bool compare_was_told(const struct compare *compare, enum zk_event_type type, st
 
 void compare_deleted(struct compare *compare, struct bytes path)
 {
-	path_ring_add(&compare->deleted, path);
+	zxid_t zxid = zk_client_last_zxid(client_session(compare->fs->client));
+
+	path_ring_add(&compare->deleted, path, number_max(zxid, compare->event_zxid));
+}
+
+void compare_created(struct compare *compare, struct bytes path)
+{
+	path_ring_remove(&compare->deleted, path);
+}
+
+static zxid_t existed_zxid_of(const struct compare_item *item)
+{
+	return number_max(item->czxid, item->listed_zxid);
+}
+
+/* No event reports a creation that the session may not read, so the name may have come back. */
+static bool was_end_told(const struct compare_item *item)
+{
+	return path_ring_has(&item->compare->deleted, bytes_of_text(item->path),
+			     existed_zxid_of(item));
 }
 
 /* A path may be compared twice, as a node and as a name, so the comparison notes what it tells. */
@@ -194,9 +212,9 @@ static void compare_attrs(const struct compare_item *item, struct znode *znode)
 		change_raise_found_attrs(item->compare->fs, znode);
 }
 
-void compare_name_gone(struct compare *compare, struct bytes path)
+void compare_name_gone(struct compare *compare, struct bytes path, zxid_t existed_zxid)
 {
-	if (!path_ring_has(&compare->deleted, path) && !is_gone_by_us(compare, path))
+	if (!path_ring_has(&compare->deleted, path, existed_zxid) && !is_gone_by_us(compare, path))
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 }
 
@@ -221,8 +239,9 @@ static bool is_known(const struct compare_item *item, const struct zk_stat *stat
 	struct bytes path = bytes_of_text(item->path);
 
 	if (!compare->has_gone_back)
-		return stat->czxid <= compare->seen_zxid;
-	return (item->was_known && !path_ring_has(&compare->deleted, path)) ||
+		return stat->czxid <= compare->seen_zxid &&
+		       !path_ring_has(&compare->deleted, path, stat->czxid);
+	return (item->was_known && !was_end_told(item)) ||
 	       compare_was_told(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
 }
 
@@ -242,8 +261,7 @@ static void compare_name(const struct compare_item *item, struct znode *znode)
 	if (is_made_by_us(compare, path, &znode->stat) ||
 	    compare_was_told(compare, ZK_EVENT_NODE_CREATED, path))
 		return;
-	if (item->was_known && item->czxid != znode->stat.czxid &&
-	    !path_ring_has(&compare->deleted, path)) {
+	if (item->was_known && item->czxid != znode->stat.czxid && !was_end_told(item)) {
 		if (take_replacement(item, &znode->stat))
 			return;
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
@@ -292,5 +310,5 @@ void compare_answer(const struct compare_item *item, int32_t code, struct znode 
 	else if (code == ZK_NONODE && !item->is_name)
 		(void)compare_node_gone(item);
 	else if (code == ZK_NONODE && item->was_known)
-		compare_name_gone(item->compare, bytes_of_text(item->path));
+		compare_name_gone(item->compare, bytes_of_text(item->path), existed_zxid_of(item));
 }

@@ -7,6 +7,7 @@
 struct path_ring_slot {
 	struct map_entry by_hash;
 	uint64_t hash; /* 0: the slot is free */
+	zxid_t zxid;
 };
 
 static uint64_t hash_of(const struct path_ring *ring, struct bytes path)
@@ -42,7 +43,7 @@ void path_ring_release(struct path_ring *ring)
 	free(ring->slots);
 }
 
-void path_ring_add(struct path_ring *ring, struct bytes path)
+void path_ring_add(struct path_ring *ring, struct bytes path, zxid_t zxid)
 {
 	struct path_ring_slot *slot;
 
@@ -53,6 +54,7 @@ void path_ring_add(struct path_ring *ring, struct bytes path)
 	path_ring_remove(ring, path);
 	clear(ring, slot);
 	slot->hash = hash_of(ring, path);
+	slot->zxid = zxid;
 	map_insert(&ring->by_hash, &slot->by_hash, bytes_of(&slot->hash, sizeof(slot->hash)));
 }
 
@@ -61,7 +63,9 @@ void path_ring_remove(struct path_ring *ring, struct bytes path)
 	clear(ring, find(ring, path));
 }
 
-bool path_ring_has(const struct path_ring *ring, struct bytes path)
+bool path_ring_has(const struct path_ring *ring, struct bytes path, zxid_t zxid)
 {
-	return find(ring, path) != NULL;
+	const struct path_ring_slot *slot = find(ring, path);
+
+	return slot && slot->zxid >= zxid;
 }

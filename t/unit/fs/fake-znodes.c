@@ -253,6 +253,21 @@ void fake_znodes_answer_all(void)
 		fake_znodes_answer_oldest();
 }
 
+void fake_znodes_time_out_all(void)
+{
+	const struct zk_reply reply = {.outcome = ZK_OUTCOME_TIMED_OUT,
+				       .code = ZK_OPERATIONTIMEOUT};
+
+	for (struct list *at; (at = list_first(&asked));) {
+		struct asked *question = list_item(at, struct asked, link);
+
+		list_remove(at);
+		question->on_reply(&reply, question->data);
+		free(question->path);
+		free(question);
+	}
+}
+
 /* ---- what fs/core/znode.c needs besides ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,

@@ -28,6 +28,8 @@ size_t fake_znodes_asked(void);
 /* All of them are answered, and those that the answers lead to. */
 void fake_znodes_answer_oldest(void);
 void fake_znodes_answer_all(void);
+/* All of them fail, because no server was found in time. */
+void fake_znodes_time_out_all(void);
 /* From now on the server knows src/zk/changed.h, and names this one path. */
 void fake_znodes_name_as_changed(const char *path, zxid_t czxid);
 /* From now on a connection that is lost had not reached that many of the last txns. */

@@ -308,6 +308,42 @@ static void the_end_of_a_name_that_an_event_has_told_is_raised(void **state)
 	assert_raised("DELETE /d/old, CREATE /d/old, DELETE /d/old");
 }
 
+/* The creation had no event, because the session could not read the file at first. */
+static zxid_t delete_and_return_silently(void)
+{
+	zxid_t czxid;
+
+	fake_znodes_delete("/d/old");
+	event(ZK_EVENT_NODE_DELETED, "/d/old");
+	assert_raised("DELETE /d/old");
+	czxid = fake_znodes_create("/d/old");
+	znode_get(fs, bytes_of_text("/d"), ZNODE_CHILDREN, ignore, NULL);
+	fake_znodes_answer_all();
+	return czxid;
+}
+
+static void the_second_end_of_a_listed_name_is_raised(void **state)
+{
+	delete_and_return_silently();
+	lose_connection();
+	fake_znodes_delete("/d/old");
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old");
+}
+
+static void so_it_is_if_the_server_names_it(void **state)
+{
+	zxid_t czxid = delete_and_return_silently();
+
+	lose_connection();
+	fake_znodes_delete("/d/old");
+	fake_znodes_name_as_changed("/d/old", czxid);
+	reconnect_and_ask();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old");
+}
+
 /* The file may have been read from that server, without the change. */
 static void what_a_lagging_server_lacked_is_compared_again(void **state)
 {
@@ -504,6 +540,26 @@ static void a_file_that_nobody_looked_up_is_raised_when_its_watch_is_armed_again
 	event(ZK_EVENT_NODE_CHILDREN_CHANGED, "/d");
 	fake_znodes_answer_all();
 	assert_raised("MODIFY /d/old, DELETE /d/old");
+}
+
+static void a_write_is_raised_though_the_kernel_forgets_the_file_meanwhile(void **state)
+{
+	fake_znodes_set("/d/f");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/f");
+	node_forget(fs, node_of_path(fs, bytes_of_text("/d/f")), 1);
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/f");
+}
+
+static void a_write_is_raised_though_an_outage_ends_the_question(void **state)
+{
+	fake_znodes_set("/d/old");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
+	lose_connection();
+	fake_znodes_time_out_all();
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/old");
 }
 
 static void a_value_seen_while_an_own_set_failed_is_raised(void **state)
@@ -750,6 +806,8 @@ int main(void)
 		test(a_file_that_is_not_cached_is_compared_by_its_stat),
 		test(only_what_the_server_names_is_compared),
 		test(the_end_of_a_name_that_an_event_has_told_is_raised),
+		test(the_second_end_of_a_listed_name_is_raised),
+		test(so_it_is_if_the_server_names_it),
 		test(what_a_lagging_server_lacked_is_compared_again),
 		test(an_event_is_no_difference),
 		test(what_events_tell_to_be_made_anew_is_no_difference),
@@ -766,6 +824,8 @@ int main(void)
 		test_one_shot(own_writes_in_the_midst_of_a_comparison_are_no_differences),
 		test_one_shot(own_delete_of_what_is_held_is_no_difference),
 		test_one_shot(a_file_that_nobody_looked_up_is_raised_when_its_watch_is_armed_again),
+		test_one_shot(a_write_is_raised_though_the_kernel_forgets_the_file_meanwhile),
+		test_one_shot(a_write_is_raised_though_an_outage_ends_the_question),
 		test_one_shot(a_value_seen_while_an_own_set_failed_is_raised),
 		test_one_shot(a_name_seen_while_an_own_create_failed_is_raised),
 		test_one_shot(an_end_seen_while_an_own_write_failed_is_raised),
