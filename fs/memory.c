@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "fs/core/inval.h"
+#include "fs/file/file.h"
 #include "fs/names/virtual.h"
 #include "fs/past/past.h"
 #include "src/base/heap_trim.h"
@@ -43,7 +44,8 @@ struct memory {
  */
 static size_t size_beside_cache(const struct fs *fs)
 {
-	return fs->nodes.size + fs->past->size + zk_client_watch_size(client_session(fs->client));
+	return fs->nodes.size + fs->past->size + files_size(fs) +
+	       zk_client_watch_size(client_session(fs->client));
 }
 
 static size_t used_size(const struct fs *fs)
@@ -117,9 +119,11 @@ static void warn_of_excess(struct memory *memory)
 		return;
 	memory->has_warned = true;
 	log_warn("memory",
-		 "%zu inodes and %zu watches make the mount exceed its cache size by %zu MiB%s%s",
+		 "%zu inodes, %zu watches and %zu MiB of open files make the mount exceed its "
+		 "cache size by %zu MiB%s%s",
 		 fs->nodes.by_id.count, zk_client_watch_count(client_session(fs->client)),
-		 excess_size(fs) >> 20, reason ? "; pruning is off: " : "", reason ? reason : "");
+		 files_size(fs) >> 20, excess_size(fs) >> 20, reason ? "; pruning is off: " : "",
+		 reason ? reason : "");
 }
 
 static void on_wakeup(uv_timer_t *timer)

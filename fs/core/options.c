@@ -791,8 +791,9 @@ static int take_operands(struct fs_options *options, int count, char **operands,
 		status = operands_resolve_dir(options, operands[1], ret_error);
 	if (status)
 		return status;
+	options->default_cache_size = default_cache_size(options);
 	if (options->cache_size == 0)
-		options->cache_size = default_cache_size(options);
+		options->cache_size = options->default_cache_size;
 	resolve_short_lived(&options->ca, options->dir);
 	resolve_short_lived(&options->cert, options->dir);
 	resolve_short_lived(&options->key, options->dir);

@@ -54,6 +54,7 @@ struct fs_options {
 	bool remount;          /* change the mount at dir; source is not looked at */
 	size_t jute_maxbuffer; /* 0: not given */
 	int64_t cache_size;    /* in bytes: fs/memory.h */
+	int64_t default_cache_size;
 	enum fs_watch watch;
 	bool inotify;
 	enum log_level log_level;

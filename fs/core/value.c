@@ -44,6 +44,18 @@ void value_drop(struct value *value)
 		free(value);
 }
 
+void value_keep_open(struct value **slot, struct value *value, size_t *open_size)
+{
+	struct value *old = *slot;
+
+	if (value && value_hold(value)->open_count++ == 0)
+		*open_size += value->size;
+	if (old && --old->open_count == 0)
+		*open_size -= old->size;
+	value_drop(old);
+	*slot = value;
+}
+
 struct bytes value_data(const struct value *value)
 {
 	return value->is_null ? BYTES_NULL : bytes_of(value->data, value->size);

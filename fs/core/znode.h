@@ -61,7 +61,8 @@ enum { ZNODE_CONTENDERS_MAX = 10000 };
 /* A value is immutable and shared: the cache and open handles hold references. */
 struct value {
 	unsigned reference_count;
-	zxid_t czxid; /* the znode that it belongs to */
+	unsigned open_count; /* the references of open files */
+	zxid_t czxid;        /* the znode that it belongs to */
 	zxid_t mzxid;
 	int32_t version;
 	int32_t aversion;
@@ -74,6 +75,11 @@ struct value {
 struct value *value_new(struct bytes data, const struct zk_stat *stat);
 struct value *value_hold(struct value *value);
 void value_drop(struct value *value); /* NULL is fine */
+/*
+ * Make *slot, a reference of an open file, refer to value, which may be NULL. *open_size counts each
+ * value once, for as long as it has such references.
+ */
+void value_keep_open(struct value **slot, struct value *value, size_t *open_size);
 struct bytes value_data(const struct value *value);
 
 enum {

@@ -6,7 +6,7 @@
 
 #include "src/base/assert.h"
 
-void content_init(struct content *content, int open_flags, size_t size_max)
+void content_init(struct content *content, int open_flags, size_t size_max, size_t *open_size)
 {
 	int access = open_flags & O_ACCMODE;
 
@@ -16,6 +16,7 @@ void content_init(struct content *content, int open_flags, size_t size_max)
 		.append = open_flags & O_APPEND,
 		.synchronous = open_flags & (O_SYNC | O_DSYNC),
 		.truncating = open_flags & O_TRUNC,
+		.open_size = open_size,
 		.size_max = size_max,
 		.fenced_size_max = SIZE_MAX,
 	};
@@ -28,8 +29,7 @@ void content_init(struct content *content, int open_flags, size_t size_max)
 
 void content_release(struct content *content)
 {
-	value_drop(content->base);
-	content->base = NULL;
+	value_keep_open(&content->base, NULL, content->open_size);
 	draft_release(&content->draft);
 	draft_release(&content->sending);
 	buf_release(&content->view);
@@ -47,10 +47,7 @@ static struct bytes shown_base(const struct content *content)
 
 static void set_base(struct content *content, struct value *value)
 {
-	if (value)
-		value_hold(value);
-	value_drop(content->base);
-	content->base = value;
+	value_keep_open(&content->base, value, content->open_size);
 }
 
 bool content_is_clean(const struct content *content)
@@ -157,23 +154,21 @@ void content_copy(const struct content *content, struct buf *ret_bytes)
 
 /* ---- writing ---- */
 
-/*
- * A write was refused, as the value would be too long. The others are no value
- * without it, so nothing is committed, not even a truncation by open(2).
- */
-static void refuse_all(struct content *content)
+void content_refuse(struct content *content, int error)
 {
+	if (content->append || content->synchronous)
+		return;
 	content_discard_draft(content);
 	content->truncating = false;
-	content->broken = EFBIG;
+	content->broken = error;
 }
 
 static int edited(struct content *content, int error)
 {
 	if (!error && content->draft.changed)
 		content->written = true;
-	if (error == -EFBIG && !content->append && !content->synchronous)
-		refuse_all(content);
+	if (error == -EFBIG)
+		content_refuse(content, EFBIG);
 	return error;
 }
 
@@ -313,8 +308,11 @@ void content_discard_draft(struct content *content)
 
 size_t content_memory(const struct content *content)
 {
-	return draft_memory(&content->draft) + draft_memory(&content->sending) +
-	       content->view.capacity;
+	size_t memory = draft_memory(&content->draft) + draft_memory(&content->sending) +
+			content->view.capacity;
+
+	return content_is_clean(content) || memory > content_size(content) ? memory
+									   : content_size(content);
 }
 
 void content_check(const struct content *content)

@@ -66,8 +66,8 @@ struct content {
 	bool committing;
 	enum commit_rule rule; /* of the commit that is under way */
 	/*
-	 * broken is the errno of a failed commit, whose bytes are lost, or EFBIG
-	 * after a write that was refused, and the others with it. Writing
+	 * broken is the errno of a failed commit, whose bytes are lost, or that
+	 * of a write that was refused, and the others with it. Writing
 	 * on behind them would leave a hole, so writes are refused with it until
 	 * the handle takes the newest version or is truncated to nothing. It
 	 * stays 0 with O_APPEND and O_SYNC, where no write depends on the
@@ -75,6 +75,7 @@ struct content {
 	 */
 	int broken;
 	struct value *base; /* NULL: none was asked for (O_TRUNC), or there is none yet */
+	size_t *open_size;  /* counts base: see value_keep_open */
 	struct draft draft;
 	struct draft sending;
 	struct buf view;
@@ -83,7 +84,7 @@ struct content {
 };
 
 /* open_flags as of open(2). size_max: the longest value that can be sent. */
-void content_init(struct content *content, int open_flags, size_t size_max);
+void content_init(struct content *content, int open_flags, size_t size_max, size_t *open_size);
 void content_release(struct content *content);
 
 /* ---- reading ---- */
@@ -119,6 +120,11 @@ int content_write(struct content *content, size_t offset, struct bytes bytes);
 int content_append(struct content *content, struct bytes bytes);
 int content_truncate(struct content *content, size_t size);
 int content_extend(struct content *content, size_t size);
+/*
+ * A write was refused with a positive errno. The others are no value without it, so nothing is
+ * committed, not even a truncation by open(2). That does not apply to O_APPEND and O_SYNC.
+ */
+void content_refuse(struct content *content, int error);
 
 /* ---- committing ---- */
 
@@ -146,7 +152,7 @@ void content_discard(struct content *content);
 /* The same, except for the commit under way. */
 void content_discard_draft(struct content *content);
 
-/* Heap bytes of what is uncommitted. */
+/* Heap bytes of what is uncommitted, and at least the size of the value that it will be. */
 size_t content_memory(const struct content *content);
 
 void content_check(const struct content *content);

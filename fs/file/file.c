@@ -71,7 +71,9 @@ static int take_found(struct handle *handle, size_t offset, int32_t code, int er
 	/* A file that was deleted elsewhere can be read on as it was. */
 	if (code == ZK_NONODE || is_other || !can_refresh(handle))
 		return handle->content.base ? 0 : ESTALE;
-	if (code == ZK_OK)
+	if (code == ZK_OK && content_wants_newest(&handle->content, offset))
+		error = file_admit_value(handle->file->fs, znode->value, handle->content.base);
+	if (code == ZK_OK && !error)
 		content_offer(&handle->content, znode->value, offset);
 	return error;
 }
@@ -277,6 +279,7 @@ static void note_edit(struct handle *handle, const struct viewer *caller, int er
 static int check_writable(struct handle *handle, size_t size)
 {
 	const struct file *file = handle->file;
+	int error;
 
 	if (file->fs->closing) {
 		/* Its close must not commit a value that lacks this write. */
@@ -287,9 +290,10 @@ static int check_writable(struct handle *handle, size_t size)
 		return EIO;
 	if (file->gone)
 		return ESTALE;
-	if (file->fs->files->dirty_size + size > FILES_DIRTY_SIZE_MAX)
-		return ENOSPC;
-	return 0;
+	error = handle_admit_write(handle, size);
+	if (error)
+		content_refuse(&handle->content, error);
+	return error;
 }
 
 /* Edit, commit if the handle is synchronous, answer, and free the operation. */

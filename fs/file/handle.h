@@ -31,10 +31,12 @@
  *  3. One handle of a file commits at a time: two appends of this mount needn't
  *     compete for the version.
  *  4. What is uncommitted is bounded by jute.maxbuffer for a handle, and by
- *     FILES_DIRTY_SIZE_MAX for all together: a write beyond it is ENOSPC.
+ *     dirty_size_max for all together: a write beyond it is ENOMEM.
  */
 enum {
 	FILES_DIRTY_SIZE_MAX = 256 << 20,
+	/* Drafts take at most this share of a memory limit, as a commit makes four more copies. */
+	FILES_DIRTY_SHARE = 16,
 	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */
 	FILES_FAILED_MAX = 1024,
 	FILE_APPEND_AGE_MS = 1000,
@@ -48,6 +50,10 @@ struct files {
 	struct list failed; /* struct file, without handles, oldest first */
 	size_t failed_count;
 	size_t dirty_size;
+	size_t dirty_size_max;
+	size_t open_size; /* see files_admit */
+	size_t open_size_max;
+	bool has_warned_of_memory;
 	struct holders holders;
 	pid_t last_opener; /* the process of the latest open; or 0 */
 	struct list
@@ -176,6 +182,9 @@ void file_stillborn(struct file *file);
 /* The file is unlinked, and holds that value (or NULL: none that is known) from now on. */
 void file_leave(struct file *file, struct value *remains);
 
+/* Whether a handle may take value in place of old, which may be NULL: 0 or ENOMEM. */
+int file_admit_value(struct fs *fs, const struct value *value, const struct value *old);
+
 /* The newest version that a handle or the page cache has, or NULL. */
 struct value *file_newest_value(const struct file *file);
 
@@ -188,6 +197,9 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener);
 void handle_hold(struct handle *handle);
 void handle_drop(struct handle *handle); /* frees it if nothing needs it */
 struct handle *handle_of(const struct fuse_file_info *fi);
+
+/* Whether there is memory for a write of that size: 0 or ENOMEM. */
+int handle_admit_write(const struct handle *handle, size_t size);
 
 /* Whether the kernel has no other handle of the inode, and so can have no READ of it in flight. */
 bool handle_is_alone(const struct handle *handle);

@@ -24,9 +24,7 @@ struct paging {
 
 static void keep(struct file *file, struct value *value)
 {
-	value_hold(value);
-	value_drop(file->paged);
-	file->paged = value;
+	value_keep_open(&file->paged, value, &file->fs->files->open_size);
 }
 
 static void answer(const struct paging *paging)
@@ -58,10 +56,15 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct paging *paging = data;
 	struct file *file = paging->handle->file;
+	bool is_found = code == ZK_OK && !file->gone && znode->stat.czxid == file->node->czxid;
 
-	if (code == ZK_OK && !file->gone && znode->stat.czxid == file->node->czxid)
+	error = is_found ? file_admit_value(file->fs, znode->value, file->paged) : 0;
+	if (is_found && !error)
 		keep(file, znode->value);
-	answer(paging);
+	if (error)
+		request_reply_error(paging->request, error);
+	else
+		answer(paging);
 	handle_drop(paging->handle);
 	request_drop(paging->request);
 	free(paging);

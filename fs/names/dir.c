@@ -66,6 +66,7 @@ struct stream {
 	struct entry *entries;
 	size_t count;
 	size_t capacity;
+	size_t size;  /* of the entries, as files_count knows it */
 	size_t asked; /* the entries before this one are asked for, or known */
 	size_t asking;
 	unsigned generation; /* of the snapshot */
@@ -99,6 +100,8 @@ static void drop_entries(struct stream *stream)
 {
 	for (size_t i = 0; i < stream->count; i++)
 		free(stream->entries[i].name);
+	files_count(stream->fs, stream->size, 0);
+	stream->size = 0;
 	stream->count = 0;
 	stream->asked = 0;
 	stream->error = 0;
@@ -229,9 +232,18 @@ static void take_children(struct stream *stream, const struct znode *znode)
 			add_entry(stream, bytes_dup(name))->is_znode = true;
 }
 
-static void take_znode(struct stream *stream, const struct znode *znode)
+/* 0 or ENOMEM. */
+static int take_znode(struct stream *stream, const struct znode *znode)
 {
+	size_t size = bytes_size(znode->children.encoded) +
+		      (size_t)znode->stat.num_children * (sizeof(struct entry) + mem_cost(0));
+	int error = size > stream->size ? files_admit(stream->fs, size) : 0;
+
+	if (error)
+		return error;
 	drop_entries(stream);
+	files_count(stream->fs, 0, size);
+	stream->size = size;
 	stream->stat = znode->stat;
 	stream->has_unborn = file_unborn_first(stream->dir);
 	take_dots(stream);
@@ -239,6 +251,7 @@ static void take_znode(struct stream *stream, const struct znode *znode)
 		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
 	take_unborn(stream);
 	take_children(stream, znode);
+	return 0;
 }
 
 static uint64_t ino_in_zkfs(const struct stream *stream, const struct zkfs_entry *entry)
@@ -300,11 +313,12 @@ static void on_opened(void *data, int32_t code, int error, struct znode *znode)
 	struct request *request = opendir->request;
 	struct stream *stream = opendir->stream;
 
+	if (!error)
+		error = take_znode(stream, znode);
 	if (error) {
 		request_reply_error(request, error);
 		stream_release(stream);
 	} else {
-		take_znode(stream, znode);
 		ahead_opendir(stream->fs, znode);
 		give_stream(request, stream, &opendir->fi);
 	}
@@ -750,14 +764,14 @@ static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 	struct stream *stream = rewinding->stream;
 	struct request *request = rewinding->request;
 
-	if (keeps_snapshot(stream, code, znode)) {
-		begin_reading(stream, request, rewinding->size, 0, rewinding->is_plus);
-	} else if (error) {
+	if (keeps_snapshot(stream, code, znode))
+		error = 0;
+	else if (!error)
+		error = take_znode(stream, znode);
+	if (error)
 		request_reply_error(request, error);
-	} else {
-		take_znode(stream, znode);
+	else
 		begin_reading(stream, request, rewinding->size, 0, rewinding->is_plus);
-	}
 	stream->asking--;
 	request_drop(request);
 	free(rewinding);

@@ -253,7 +253,8 @@ int set_up(void **state)
 {
 	memset(&world, 0, sizeof(world));
 	assert_int_equal(loop_init(&world.loop), 0);
-	world.options = (struct fs_options){.timeout_ms = 10000, .acl = "world:anyone:cdrwa"};
+	world.options = (struct fs_options){
+		.timeout_ms = 10000, .cache_size = 1 << 30, .acl = "world:anyone:cdrwa"};
 	world.fs =
 		(struct fs){.options = &world.options, .loop = &world.loop, .session_live = true};
 	world.fs.files = files_new(&world.fs);

@@ -14,6 +14,8 @@
 
 enum { SIZE_LIMIT = 300, STEPS_MAX = 64, RUNS = 3000 };
 
+static size_t open_size;
+
 struct model_value {
 	size_t size;
 	uint8_t bytes[SIZE_LIMIT * 2];
@@ -198,7 +200,7 @@ static void open_with(struct content *content, int flags, const char *text, int3
 {
 	struct value *value = value_of(text, version);
 
-	content_init(content, flags, SIZE_LIMIT);
+	content_init(content, flags, SIZE_LIMIT, &open_size);
 	if (!(flags & O_TRUNC))
 		content_take(content, value);
 	value_drop(value);
@@ -585,7 +587,7 @@ static void a_handle_among_others_does_what_the_rules_say(void **state)
 		struct world world = {.append = flag & O_APPEND};
 
 		world.server = random_value(&prng);
-		content_init(&world.content, flag, SIZE_LIMIT);
+		content_init(&world.content, flag, SIZE_LIMIT, &open_size);
 		if (!(flag & O_TRUNC))
 			world_take(&world);
 		for (int i = 0; i < 40; i++) {
