@@ -99,6 +99,12 @@ test_expect_success 'a working directory on the mount works again after a remoun
 	rm -r m2/cwd && mkdir m2/cwd && echo 3 >m2/cwd/f && sees 3
 EOT
 
+test_expect_success 'a subtree of 300 levels hides no change, not even its own' - <<\EOT
+	deep=deep$(printf '/d%.0s' $(seq 300)) && mkdir -p "m2/$deep" && echo 1 >"m2/$deep/f" &&
+	sync m1 && spawn a watch m1/deep sh -c 'cat m1/deep/top "$0" | xargs >>a/runs' "m1/$deep/f" &&
+	sees 1 && echo top >m2/deep/top && sees 'top 1' && echo 2 >"m2/$deep/f" && sees 'top 2'
+EOT
+
 test_expect_success 'wait ends when the path exists, by its timeout, or by a signal' - <<\EOT
 	spawn a wait m1/x/y && spawn b wait m1/never && is_watching a && is_watching b &&
 	test_status 1 zkrun wait -n m1/x/y && zkrun wait -n --gone m1/x/y &&

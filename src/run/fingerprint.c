@@ -23,7 +23,8 @@ enum {
 struct scan {
 	struct changes *changes;
 	dev_t device;
-	uint64_t position;
+	uint64_t position;     /* in the journal, before the last scan */
+	uint64_t new_position; /* before this one */
 	int depth;
 	size_t examined_count;
 };
@@ -122,8 +123,9 @@ static int examine_entry(struct scan *scan, struct directory *directory, int dir
 static int examine_due_entries(struct scan *scan, struct directory *directory, int fd,
 			       uint64_t place)
 {
-	int error = ++scan->depth > DEPTH_MAX ? -ENAMETOOLONG : 0;
+	int error = 0;
 
+	scan->depth++;
 	directory->has_due = false;
 	directory->sum = 0;
 	directory->file_count = directory->entry_count;
@@ -208,7 +210,10 @@ static int examine(struct scan *scan, struct entry *entry, int fd, uint64_t plac
 		return error;
 	}
 	entry->hash = hash(0, &version, sizeof(version));
-	if (S_ISDIR(stat.st_mode))
+	/* The journal makes the entry due after each change below it, and has moved on by then. */
+	if (S_ISDIR(stat.st_mode) && scan->depth == DEPTH_MAX)
+		entry->hash = hash(entry->hash, &scan->new_position, sizeof(scan->new_position));
+	else if (S_ISDIR(stat.st_mode))
 		return examine_directory(scan, entry, fd, &stat, place);
 	entry->is_due = false;
 	return 0;
@@ -236,7 +241,9 @@ static bool must_walk(const struct fingerprint *fingerprint, const struct target
 int fingerprint_update(struct fingerprint *fingerprint, const struct target *target,
 		       struct changes *changes, uint64_t *ret_hash)
 {
-	struct scan scan = {changes, target->stat.st_dev, fingerprint->position, 0, 0};
+	struct scan scan = {.changes = changes,
+			    .device = target->stat.st_dev,
+			    .position = fingerprint->position};
 	struct entry root = {.directory = fingerprint->root, .is_due = true};
 	bool walks = must_walk(fingerprint, target);
 	int error = 0;
@@ -244,7 +251,8 @@ int fingerprint_update(struct fingerprint *fingerprint, const struct target *tar
 	if (walks)
 		directory_drop(&root.directory);
 	if (target->fd >= 0) {
-		fingerprint->position = read_number(target->fd, "user.zk.journal");
+		fingerprint->position = scan.new_position =
+			read_number(target->fd, "user.zk.journal");
 		error = examine(&scan, &root, target->fd, target->link_times);
 	}
 	if (error)

@@ -15,6 +15,9 @@
  *  - if the mount has no journal, or has dropped the part that is needed;
  *  - after a second for each of its files, because no event reports a setACL or a new znode that
  *    the session may not read, and only a zkfsd can be asked about them.
+ *
+ * A directory that is 256 levels deep is not entered. It counts as changed whenever the journal
+ * names it, and at each walk if anything has changed on the mount.
  */
 struct fingerprint {
 	struct directory *root; /* NULL: nothing is kept */
