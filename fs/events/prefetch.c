@@ -152,6 +152,16 @@ static void ask(struct prefetch *prefetch, struct command *command)
 		znode_get_shown(fs, path, on_znode, question);
 }
 
+/* A window that is evicted before its use would be asked again for each command. */
+static size_t window_of(const struct commands *commands)
+{
+	enum { CACHE_SHARE = 4 };
+	size_t capacity = commands->fs->znodes.unpinned_max / sizeof(struct znode);
+	size_t window = capacity / CACHE_SHARE / commands->queues.count + 1;
+
+	return window < PREFETCH_WINDOW ? window : PREFETCH_WINDOW;
+}
+
 void prefetch_ask(struct prefetch *prefetch)
 {
 	struct list *to_ask = &prefetch->commands->to_ask;
@@ -160,7 +170,8 @@ void prefetch_ask(struct prefetch *prefetch)
 		struct queue *queue = list_item(to_ask->next, struct queue, to_ask);
 
 		list_remove(&queue->to_ask);
-		if (queue->ahead_count == PREFETCH_WINDOW || queue->ahead->next == &queue->commands)
+		if (queue->ahead_count >= window_of(prefetch->commands) ||
+		    queue->ahead->next == &queue->commands)
 			continue;
 		list_append(to_ask, &queue->to_ask);
 		queue->ahead = queue->ahead->next;

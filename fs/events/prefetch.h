@@ -8,7 +8,8 @@
  * what the znode is. One question after the other would limit events to one a round trip.
  *
  *  1. The first PREFETCH_WINDOW commands of each queue are asked ahead, the queues in turn, with at
- *     most PREFETCH_QUESTIONS_MAX questions in flight. The cache keeps those answers.
+ *     most PREFETCH_QUESTIONS_MAX questions in flight. The cache keeps those answers, so a small
+ *     one has smaller windows.
  *  2. A command takes its answer when its turn has come. If the cache has lost it to a later
  *     change, only that command's queue waits, and its whole window is asked again.
  */

@@ -245,6 +245,7 @@ static int set_up(void **state)
 	world.fs.options = &world.options;
 	world.fs.loop = &world.loop;
 	world.fs.root_path = "/root";
+	world.fs.znodes.unpinned_max = SIZE_MAX;
 	world.fs.session_live = true;
 	list_init(&world.fs.requests);
 	node_table_init(&world.fs);
