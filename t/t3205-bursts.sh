@@ -118,4 +118,33 @@ test_expect_success 'new directories with the names of those entries keep their 
 	} 8<far/again/dir
 EOT
 
+test_expect_success 'a cache that cannot hold the answers costs no more requests' - <<\EOT
+	umount_zkfs far && mount_counted far timeout=60,cache=16k && zk create /small &&
+	watch out -e create --format %f far/small &&
+	burst 'zk.create_async("/small/" + name, b"x")' &&
+	count_trips far has_lines $count out &&
+	test "$requests" -lt $((10 * count))
+EOT
+
+test_expect_success 'a path beyond PATH_MAX gets events, and one beyond 48 KiB a warning' - <<\EOT
+	mount_zkfs logged && zk run <<-\EOF &&
+	import ctypes, os, select
+	libc, name, path = ctypes.CDLL(None), "n" * 250, ""
+	fd = os.open("logged", os.O_RDONLY)
+	for depth in range(1, 201):
+	    path += "/" + name
+	    os.mkdir(name, dir_fd=fd)
+	    fd = os.open(name, os.O_RDONLY, dir_fd=fd)
+	    if depth in (20, 190):
+	        watcher = libc.inotify_init()
+	        assert libc.inotify_add_watch(watcher, b"/proc/self/fd/%d" % fd, 0x100) > 0
+	        zk.create(path + "/created", b"")
+	        assert select.select([watcher], [], [], 10)[0]
+	        assert b"created" in os.read(watcher, 1000)
+	zk.create(path + "/created", b"")
+	wait_for(10, lambda: "exceeds 48 KiB" in open("logged.log").read())
+	EOF
+	test_equal on "$(status_of logged inotify)"
+EOT
+
 test_done

@@ -260,6 +260,17 @@ static unsigned dir_move_count(const struct command *command)
 	return command->dir->move_count + (command->to_dir ? command->to_dir->move_count : 0);
 }
 
+static void warn_of_long_path(struct inject *inject, const struct command *command)
+{
+	if (!inject->has_warned_of_path)
+		log_warn("inotify",
+			 "%.200s...: remote changes raise no events in a directory whose path "
+			 "exceeds "
+			 "%d KiB. This is logged once",
+			 command->path, NOTIFIER_PATH_SIZE_MAX >> 10);
+	inject->has_warned_of_path = true;
+}
+
 static void perform(struct inject *inject, struct command *command)
 {
 	struct fs *fs = inject->fs;
@@ -278,7 +289,7 @@ static void perform(struct inject *inject, struct command *command)
 		.to_dir = to_path,
 		.to_name = to_name,
 	};
-	int err = -ENAMETOOLONG;
+	int err = -ENOENT;
 
 	if (to_dir)
 		place_shown_name(fs, bytes_of_text(command->path), to_name);
@@ -298,6 +309,8 @@ static void perform(struct inject *inject, struct command *command)
 		command_find_no_more(command);
 	}
 	if (err == -ENAMETOOLONG)
+		warn_of_long_path(inject, command);
+	if (err == -ENAMETOOLONG || err == -ENOENT)
 		command_done(inject, command);
 	else if (err)
 		turn_off(inject, "the notifier process has exited; mount again to restore them");

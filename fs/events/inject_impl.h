@@ -19,6 +19,7 @@ struct inject {
 	struct overflow *overflow;
 	uv_poll_t poll;
 	uv_timer_t pass_over; /* runs while commands wait and none may be performed */
+	bool has_warned_of_path;
 	bool is_pumping;
 	bool has_poll;
 	bool attached;                   /* the first answer, to ATTACH, has come */

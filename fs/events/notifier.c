@@ -230,9 +230,9 @@ static size_t put_name(char *packet, size_t at, const char *name)
 	return at + size + 1;
 }
 
-static bool is_short(const char *name)
+static bool fits(const char *name, size_t size_max)
 {
-	return !name || strlen(name) < PATH_MAX;
+	return !name || strlen(name) < size_max;
 }
 
 int notifier_send(struct helper *notifier, const struct notifier_command *command)
@@ -242,8 +242,8 @@ int notifier_send(struct helper *notifier, const struct notifier_command *comman
 
 	if (notifier->fd < 0)
 		return -EPIPE;
-	if (!is_short(command->dir) || !is_short(command->name) || !is_short(command->to_dir) ||
-	    !is_short(command->to_name))
+	if (!fits(command->dir, NOTIFIER_PATH_SIZE_MAX) || !fits(command->name, PATH_MAX) ||
+	    !fits(command->to_dir, NOTIFIER_PATH_SIZE_MAX) || !fits(command->to_name, PATH_MAX))
 		return -ENAMETOOLONG;
 	packet[0] = (char)command->op;
 	packet[1] = command->has_data;

@@ -40,15 +40,17 @@ struct notifier_command {
 	const char *to_name;
 };
 
-/* The four names of a command together; no system call takes longer ones. */
-enum { NOTIFIER_COMMAND_SIZE_MAX = 4 * PATH_MAX };
+enum {
+	/* Of a directory. The packet of a command has two, and must fit the socket's buffer. */
+	NOTIFIER_PATH_SIZE_MAX = 48 << 10,
+	NOTIFIER_COMMAND_SIZE_MAX = 2 * NOTIFIER_PATH_SIZE_MAX + 2 * PATH_MAX,
+};
 
 int notifier_start(struct helper *notifier); /* as helper_start */
 
 /*
  * Send one command; the previous one must have been answered. -ENAMETOOLONG for
- * a name that no system call takes, another negative errno when the process is
- * gone.
+ * a path beyond the limit, another negative errno when the process is gone.
  */
 int notifier_send(struct helper *notifier, const struct notifier_command *command);
 

@@ -31,7 +31,7 @@ static int open_on_device(const struct reach *reach, int dir, const char *path)
 	return -EXDEV;
 }
 
-/* Seccomp filters and emulators may lack openat2(2). No shown name is "..". */
+/* For paths beyond PATH_MAX, and where openat2(2) is missing or filtered. No shown name is "..". */
 static int walk(const struct reach *reach, int root, const char *path)
 {
 	char *names = mem_strdup(path);
@@ -55,7 +55,9 @@ static int open_beneath(const struct reach *reach, int root, const char *path)
 
 	if (fd >= 0)
 		return fd;
-	return errno == ENOSYS || errno == EPERM ? walk(reach, root, relative) : -errno;
+	if (errno == ENOSYS || errno == EPERM || errno == ENAMETOOLONG)
+		return walk(reach, root, relative);
+	return -errno;
 }
 
 /* -ENODEV: the file system is not at that mount point. */
