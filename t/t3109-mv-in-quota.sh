@@ -38,6 +38,12 @@ test_expect_success 'mv over a file needs only the bytes by which the target gro
 	test_fails_with 'uota exceeded' mv m/bytes/b m/bytes/a
 EOT
 
+test_expect_success 'a target that is created again needs one free znode' - <<\EOT
+	set_quota -N 4 /count &&
+	echo private >m/count/b && chmod 600 m/count/b && mv m/count/b m/count/a &&
+	test_equal '600 private' "$(stat -c %a m/count/a) $(cat m/count/a)"
+EOT
+
 test_expect_success 'a directory needs one free znode, and the size of its largest file' - <<\EOT
 	mkdir -p m/tree/a && printf 123 | tee m/tree/a/1 m/tree/a/2 &&
 	set_quota -N 5 /tree && set_quota -B 8 /tree &&
