@@ -76,8 +76,8 @@ struct value *value_new(struct bytes data, const struct zk_stat *stat);
 struct value *value_hold(struct value *value);
 void value_drop(struct value *value); /* NULL is fine */
 /*
- * Make *slot, a reference of an open file, refer to value, which may be NULL. *open_size counts each
- * value once, for as long as it has such references.
+ * Make *slot, a reference of an open file, refer to value, which may be NULL. *open_size counts
+ * each value once, for as long as it has such references.
  */
 void value_keep_open(struct value **slot, struct value *value, size_t *open_size);
 struct bytes value_data(const struct value *value);

@@ -387,8 +387,8 @@ static void on_difference(void *data, enum zk_event_type type, struct bytes path
 	struct own *own = change_own_find(fs->change, path);
 
 	/*
-	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a file
-	 * without a node, only its watch tells, and that does not fire for an older value.
+	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a
+	 * file without a node, only its watch tells, and that does not fire for an older value.
 	 */
 	if (fs->znodes.one_shot &&
 	    (!compare_has_gone_back(fs->change->compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||

@@ -52,8 +52,8 @@ void files_free(struct files *files);
 
 /*
  * Open files and directories keep what the cache may have dropped. That and their drafts displace
- * the cache (fs/memory.h), and may take the larger of the option cache and its default. Beyond that,
- * only small ones are admitted, so that locks and settings still work.
+ * the cache (fs/memory.h), and may take the larger of the option cache and its default. Beyond
+ * that, only small ones are admitted, so that locks and settings still work.
  *
  * Return 0, or ENOMEM if they may not grow by size. The last one admitted may exceed the bound.
  */
