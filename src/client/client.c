@@ -345,6 +345,7 @@ static struct client *make_client(struct loop *loop, const struct zk_servers *se
 		.id_base = standby_number << STANDBY_ID_BITS,
 		.onexpire = options->onexpire,
 		.hard = options->hard,
+		.awaits_readers = options->awaits_readers,
 	};
 	int err;
 
@@ -549,6 +550,17 @@ void client_want_offer(struct client *client)
 void client_renew_lease(struct client *client)
 {
 	zk_client_renew_lease(client->session, loop_now_ms(client->loop));
+}
+
+void client_note_visible(struct client *client, zxid_t zxid)
+{
+	zk_client_note_visible(client->session, zxid);
+}
+
+void client_confirm(struct client *client)
+{
+	zk_client_confirm(client->session);
+	loop_again(client->loop);
 }
 
 void client_note_zxid(struct client *client, zxid_t zxid)

@@ -35,6 +35,7 @@ struct client_options {
 	size_t frame_size_max; /* jute.maxbuffer of the server; 0: as in struct zk_client_options */
 	enum zk_onexpire onexpire;
 	bool hard;
+	bool awaits_readers;           /* as in zk/client.h */
 	bool waits_for_long_replies;   /* see zk_client_receiving */
 	bool begins_with_first;        /* of the servers, the first is tried before all others */
 	bool takes_read_only;          /* as in zk/client.h */
@@ -72,6 +73,10 @@ void client_want_offer(struct client *client);
 
 /* zk_client_renew_lease */
 void client_renew_lease(struct client *client);
+
+/* zk_client_note_visible and zk_client_confirm */
+void client_note_visible(struct client *client, zxid_t zxid);
+void client_confirm(struct client *client);
 
 /* zk_client_note_zxid */
 void client_note_zxid(struct client *client, zxid_t zxid);

@@ -183,6 +183,7 @@ struct call *zk_call_new(enum call_kind kind, struct zk_request *request)
 	call->intent = request->intent;
 	call->session_bound = request->session_bound;
 	call->connection_bound = request->connection_bound;
+	call->skips_barrier = request->skips_barrier;
 	call->losses = request->losses;
 	call->frame = request->frame;
 	call->expected = request->expected;
@@ -244,6 +245,7 @@ void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_r
 	reply->is_stale = client->options.is_standby;
 	buf_init(&memory, SIZE_MAX); /* the request bounds it */
 	zk_call_hide_checks(client, call, reply, &memory);
+	zk_client_note_written(client, call, reply);
 	tell(client, call, reply);
 	buf_release(&memory);
 	zk_call_free(call);
@@ -281,6 +283,8 @@ static size_t drop_own(struct list *calls)
 void zk_client_drop_own(struct zk_client *client)
 {
 	client->offer = (struct offer){0};
+	client->barrier.connection = BARRIER_UNASKED;
+	client->barrier.owes_confirmation = false;
 	(void)drop_own(&client->control);
 	client->flight_count -= drop_own(&client->flight);
 }

@@ -8,6 +8,7 @@
 #include "src/zk/client_request.h"
 #include "src/zk/jute.h"
 #include "src/zk/keeper.h"
+#include "src/zk/read_lease.h"
 #include "src/zk/record.h"
 #include "src/zk/zxid.h"
 
@@ -90,6 +91,7 @@ struct zk_client_options {
 	uint64_t id_base; /* the ids of its requests are above this */
 	enum zk_onexpire onexpire;
 	bool hard;
+	bool awaits_readers; /* It finds out when its writes are visible: zk_client_is_visible. */
 };
 
 /*
@@ -168,6 +170,8 @@ struct zk_client_callbacks {
 	void (*on_recall)(void *data);
 	/* The watches are set again, as of zk_client_last_zxid. It may be NULL. */
 	void (*on_watching)(void *data);
+	/* A note for the holder of a read lease has come. It may be NULL. */
+	void (*on_lease_note)(const struct zk_lease_note *note, void *data);
 };
 
 struct zk_client *zk_client_new(const struct zk_client_options *options,
@@ -258,6 +262,17 @@ zk_features_t zk_client_features(const struct zk_client *client);
 void zk_client_renew_lease(struct zk_client *client, msec_t now_ms);
 /* Return for how long after now_ms no leader can expire the session; 0 if that is not known. */
 msec_t zk_client_lease_ms(const struct zk_client *client, msec_t now_ms);
+
+/* ---- read leases (zk/read_lease.h, client_barrier.c) ---- */
+
+/* Return the zxid of the last successful write; it is 0 without the option awaits_readers. */
+zxid_t zk_client_written_zxid(const struct zk_client *client);
+/* Return whether it is known that no lease hides the writes up to that one. */
+bool zk_client_is_visible(const struct zk_client *client, zxid_t zxid);
+/* The owner knows that, because it has waited for ZK_READ_LEASE_MS. */
+void zk_client_note_visible(struct zk_client *client, zxid_t zxid);
+/* Answer the last recall of this connection. */
+void zk_client_confirm(struct zk_client *client);
 
 /* ---- a standby session, which reads while this one has no server ---- */
 

@@ -19,6 +19,7 @@
  *	client_offer.c    the server's features and its size limit
  *	client_expect.c   writes that depend on the identity of a znode
  *	client_lease.c    the time before which the session can't expire
+ *	client_barrier.c  which writes no read lease hides, and the notes for a holder
  *	client_loss.c     a loss, which puts the requests in flight in doubt
  *	client_inquiry.c  what became of the writes among them
  *	client_outcome.c  what znodes prove about such a write, without state
@@ -45,6 +46,7 @@ enum call_kind {
 	CALL_SIZE_LIMIT,
 	CALL_LEASE_REPORT,
 	CALL_LEASE_CONFIRM,
+	CALL_VISIBLE,
 	CALL_CLOSE,
 };
 
@@ -60,6 +62,7 @@ struct call {
 	enum zk_intent intent;
 	bool session_bound;
 	bool connection_bound;
+	bool skips_barrier;
 	bool sent;    /* at least once */
 	bool late;    /* its caller has been told LATE */
 	bool cleared; /* in doubt, and sure to have had no effect: only to be sent again */
@@ -156,6 +159,15 @@ struct client_lease {
 	msec_t renew_at_ms;
 };
 
+struct client_barrier {
+	zxid_t written_zxid;
+	zxid_t visible_zxid;
+
+	/* the connection */
+	enum { BARRIER_UNASKED, BARRIER_ASKED, BARRIER_UNSUPPORTED } connection;
+	bool owes_confirmation;
+};
+
 struct client_auth {
 	struct bytes scheme; /* both are the heap's */
 	struct bytes payload;
@@ -223,6 +235,7 @@ struct zk_client {
 	struct sasl sasl;
 	struct zk_watches watches;
 	struct client_lease lease;
+	struct client_barrier barrier;
 
 	/* the offer */
 	bool wants_offer;
@@ -328,6 +341,19 @@ void zk_client_begin_lease(struct zk_client *client, bool new_session);
 void zk_client_note_contact(struct zk_client *client, msec_t sent_ms);
 void zk_client_take_renewal(struct zk_client *client, const struct call *call, int32_t err,
 			    const struct jute_reader *body);
+
+/* ---- client_barrier.c ---- */
+
+bool zk_call_awaits_readers(const struct zk_client *client, const struct call *call);
+/* Queue the read of ZK_VISIBLE_PATH, unless this connection has had it. */
+void zk_client_ask_visible(struct zk_client *client);
+void zk_client_take_visible(struct zk_client *client, int32_t err, const struct jute_reader *body);
+/* The call is about to get its final reply. */
+void zk_client_note_written(struct zk_client *client, const struct call *call,
+			    const struct zk_reply *reply);
+/* Return 0 or -EBADMSG. */
+int zk_client_receive_note(struct zk_client *client, const struct zk_reply_header *header,
+			   struct jute_reader *body);
 
 /* ---- client_expect.c ---- */
 

@@ -67,6 +67,7 @@ static void go_back(struct zk_client *client)
 	client->older.seen_zxid = zk_client_seen_zxid(client);
 	client->older.found_zxid = client->found_zxid;
 	client->last_zxid = client->found_zxid;
+	client->barrier.written_zxid = client->barrier.visible_zxid = 0;
 	client->passed_zxid = 0;
 	client->noted_zxid = 0;
 	client->has_void_watches = true;

@@ -138,6 +138,8 @@ static int own_answered(struct zk_client *client, struct call *call,
 		zk_client_take_offer(client, call, header->err, body);
 	else if (call->kind == CALL_LEASE_REPORT || call->kind == CALL_LEASE_CONFIRM)
 		zk_client_take_renewal(client, call, header->err, body);
+	else if (call->kind == CALL_VISIBLE)
+		zk_client_take_visible(client, header->err, body);
 	else if (call->kind == CALL_LEAVE)
 		zk_client_leave(client);
 	else if (call->kind == CALL_CLOSE)
@@ -194,6 +196,8 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 	case ZK_XID_PING:
 		receive_ping(client, &header);
 		return 0;
+	case ZK_XID_LEASE_NOTE:
+		return zk_client_receive_note(client, &header, reader);
 	case ZK_XID_AUTH:
 		return receive_auth(client, &header);
 	default:
@@ -203,7 +207,9 @@ static int receive_frame(struct zk_client *client, struct jute_reader *reader)
 
 static bool is_progress(const struct zk_client *client, struct jute_reader reader)
 {
-	return list_is_empty(&client->flight) || jute_read_int(&reader) != ZK_XID_PING;
+	int32_t xid = jute_read_int(&reader);
+
+	return list_is_empty(&client->flight) || (xid != ZK_XID_PING && xid != ZK_XID_LEASE_NOTE);
 }
 
 void zk_client_receiving(struct zk_client *client, msec_t now_ms)

@@ -46,6 +46,7 @@ struct zk_request {
 	 * with the losses of that reply.
 	 */
 	bool connection_bound;
+	bool skips_barrier; /* It is a write that no cache shows: see zk_client_written_zxid. */
 	unsigned losses;
 	struct buf frame;    /* room for length, xid and opcode, then the record */
 	int32_t part_count;  /* of a multi */

@@ -174,6 +174,8 @@ void zk_client_established(struct zk_client *client, bool new_session)
 	client->is_moving = false;
 	queue_set_watches(client);
 	queue_catch_up(client);
+	if (!zk_client_is_visible(client, zk_client_written_zxid(client)))
+		zk_client_ask_visible(client);
 	zk_client_set_state(client, ZK_CLIENT_CONNECTED, new_session);
 	zk_client_end_list(client, &bound, ZK_OUTCOME_NOT_SENT, ZK_CONNECTIONLOSS);
 }
@@ -405,6 +407,18 @@ static void send_ping(struct zk_client *client, struct zk_client_action *ret_act
 	end_frame(client, ret_action);
 }
 
+static void send_confirmation(struct zk_client *client, struct zk_client_action *ret_action)
+{
+	const struct zk_request_header header = {.xid = ZK_XID_LEASE_NOTE, .opcode = ZK_OP_PING};
+	msec_t sent_ms = client->last_sent_ms;
+
+	client->barrier.owes_confirmation = false;
+	(void)begin_frame(client);
+	zk_request_header_write(&client->output, &header);
+	end_frame(client, ret_action);
+	client->last_sent_ms = sent_ms; /* It gets no reply, so it replaces no ping. */
+}
+
 /* sync, then closeSession: client_older.c */
 static void send_question(struct zk_client *client, struct zk_client_action *ret_action)
 {
@@ -533,9 +547,16 @@ static bool next_send(struct zk_client *client, struct zk_client_action *ret_act
 		send_auth(client, ret_action);
 		return true;
 	}
+	if (client->barrier.owes_confirmation) {
+		send_confirmation(client, ret_action);
+		return true;
+	}
 	call = next_call(client);
 	if (call) {
 		send_call(client, call, ret_action);
+		/* It follows the write, so a server that demands a login refuses that first. */
+		if (zk_call_awaits_readers(client, call))
+			zk_client_ask_visible(client);
 		return true;
 	}
 	if (client->phase == PHASE_INQUIRY || client->now_ms < ping_at(client))

@@ -5,6 +5,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/base64.c %D%/base64.h \
 	%D%/changed.c %D%/changed.h \
 	%D%/client.c %D%/client.h %D%/client_impl.h \
+	%D%/client_barrier.c \
 	%D%/client_expect.c \
 	%D%/client_inquiry.c \
 	%D%/client_lease.c \
@@ -37,6 +38,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/past.c %D%/past.h \
 	%D%/path.c %D%/path.h \
 	%D%/quota_text.c %D%/quota_text.h \
+	%D%/read_lease.c %D%/read_lease.h \
 	%D%/recall.c %D%/recall.h \
 	%D%/record.c %D%/record.h \
 	%D%/rename_marker.c %D%/rename_marker.h \

@@ -64,6 +64,7 @@ enum {
 	ZK_XID_PING = -2,
 	ZK_XID_AUTH = -4,
 	ZK_XID_SET_WATCHES = -8,
+	ZK_XID_LEASE_NOTE = -1001, /* not in ZooKeeper: zk/read_lease.h */
 };
 
 /* CreateMode flags. */
