@@ -63,6 +63,9 @@ enum metric_counter {
 	METRIC_FAILOVERS,
 	METRIC_PLANNED_FAILOVERS,
 	METRIC_HELD_WRITES,
+	METRIC_READ_LEASES,
+	METRIC_READ_LEASE_REVOCATIONS,
+	METRIC_READ_LEASE_TIMEOUTS,
 	METRIC_TTL_CREATED, /* znodes, on every server that applies the transaction */
 	METRIC_TTL_DELETED,
 	METRIC_OP_TOTAL, /* the sum of those that follow (operations.h) */

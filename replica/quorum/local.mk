@@ -8,6 +8,7 @@ quorum_sources = \
 	%D%/notification.c %D%/notification.h \
 	%D%/packet.c %D%/packet.h \
 	%D%/quorum_server.c %D%/quorum_server.h \
+	%D%/readers_note.c %D%/readers_note.h \
 	%D%/release.c %D%/release.h \
 	%D%/rights.c %D%/rights.h \
 	%D%/standing.h \

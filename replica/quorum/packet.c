@@ -32,13 +32,13 @@ static const char *const names[] = {
 };
 
 static const char *const own_names[] = {
-	"VIEW",     "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY",
-	"HANDOVER", "DIGEST_QUERY",     "DIGESTS",        "HEARTBEAT",
+	"VIEW",         "HANDOVER_REQUEST", "HANDOVER_OFFER", "HANDOVER_READY", "HANDOVER",
+	"DIGEST_QUERY", "DIGESTS",          "HEARTBEAT",      "READERS",
 };
 
 const char *zab_packet_name(int32_t type)
 {
-	if (type >= ZAB_VIEW && type <= ZAB_HEARTBEAT)
+	if (type >= ZAB_VIEW && type <= ZAB_READERS)
 		return own_names[type - ZAB_VIEW];
 	if (type < 0 || (size_t)type >= sizeof(names) / sizeof(names[0]) || !names[type])
 		return "unknown";
@@ -196,6 +196,7 @@ static void read_extension(struct jute_reader *reader, struct zab_learner_info *
 	if (reader->error || !release_is_supported(info->version))
 		info->version = release_name_of_refused(info->version);
 	info->trunc_floor = jute_read_long(reader);
+	info->has_readers = jute_read_boolean(reader);
 }
 
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
@@ -229,6 +230,7 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 	jute_write_long(buf, (int64_t)info->destination.ensemble_id);
 	jute_write_long(buf, (int64_t)info->destination.process_id);
 	jute_write_long(buf, info->trunc_floor);
+	jute_write_boolean(buf, info->has_readers);
 }
 
 struct zab_leader_info zab_leader_info_read(struct bytes data)

@@ -48,6 +48,7 @@ enum zab_packet_type {
 	ZAB_DIGEST_QUERY = 10006, /* zab/digests.h, as is the next */
 	ZAB_DIGESTS = 10007,
 	ZAB_HEARTBEAT = 10008, /* zab/heartbeat.h */
+	ZAB_READERS = 10009,   /* quorum/readers_note.h */
 };
 
 /* "PROPOSAL"; of a type that is none, "unknown". */
@@ -98,7 +99,7 @@ struct zab_learner_info {
 	 * The rest follows what Apache's leader reads, and is not sent if the version is empty:
 	 *
 	 *	int "zkfs" | ustring version | int ZAB_HEARTBEAT or 0 | long process ID |
-	 *	long, long destination | long trunc_floor
+	 *	long, long destination | long trunc_floor | bool has_readers
 	 *
 	 * If it can't be read, release_is_unsupported holds for the version (quorum/release.h).
 	 */
@@ -111,6 +112,8 @@ struct zab_learner_info {
 	 * transactions of later epochs. 0 means that it accepts none; 1.3.0 omits a 0.
 	 */
 	zxid_t trunc_floor;
+	/* It knows READERS. A leader that does too says so in the zxid field of UPTODATE. */
+	bool has_readers;
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);

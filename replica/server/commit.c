@@ -2,6 +2,7 @@
 
 #include "replica/metrics/operations.h"
 #include "replica/server/answer.h"
+#include "replica/server/barrier.h"
 #include "replica/server/establish.h"
 #include "replica/server/forward.h"
 #include "replica/server/hold.h"
@@ -239,6 +240,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 		audit_log_session_end(server->config.audit_log,
 				      tree_find_session(server->tree, txn->header.session_id),
 				      server->config.audit_user);
+	barrier_before_apply(server, txn);
 	apply_counted(server, txn);
 	if (txn->header.type == ZK_OP_SET_ACL)
 		server->acl_zxid = txn->header.zxid;
@@ -256,6 +258,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 		audit_log_applied(server->config.audit_log, txn, &server->apply);
 	if (txn->header.type == ZK_OP_ERROR)
 		move_note_error(server, txn);
+	barrier_after_apply(server, txn);
 	answer_origin(server, txn);
 	follow_session(server, txn);
 	answer_syncs(server);

@@ -22,6 +22,9 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	heap_entry_init(&connection->silence);
 	heap_entry_init(&connection->shed);
 	heap_entry_init(&connection->lease.entry);
+	list_init(&connection->holder.link);
+	list_init(&connection->holder.listener);
+	list_init(&connection->visibility.link);
 	list_init(&connection->queue);
 	list_init(&connection->backlog);
 	auth_init(&connection->auth, bytes_of_text(address));
@@ -92,6 +95,19 @@ void connection_set_session(struct server *server, struct connection *connection
 			   bytes_of(&connection->session_id, sizeof(connection->session_id)));
 }
 
+/* Its client may not notice the end, and go on using its lease (holders.h). */
+static void leave_readers(struct server *server, struct connection *connection)
+{
+	struct readers_memory *memory = server->config.readers;
+
+	if (list_is_linked(&connection->holder.link))
+		memory->orphans_until_ms =
+			msec_max(memory->orphans_until_ms, connection->holder.until_ms);
+	list_remove(&connection->holder.link);
+	list_remove(&connection->holder.listener);
+	list_remove(&connection->visibility.link);
+}
+
 void connection_close_as(struct server *server, struct connection *connection,
 			 enum failover_outcome outcome, const char *why)
 {
@@ -110,6 +126,7 @@ void connection_close_as(struct server *server, struct connection *connection,
 	list_remove(&connection->unestablished);
 	list_remove(&connection->stalled);
 	list_remove(&connection->writer);
+	leave_readers(server, connection);
 	if (server->role.learner)
 		heap_remove(&server->role.learner->silences, &connection->silence);
 	heap_remove(&server->leases.reviews, &connection->lease.entry);

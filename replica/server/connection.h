@@ -3,6 +3,7 @@
 
 #include <stdint.h>
 
+#include "replica/server/readers.h"
 #include "replica/server/server.h"
 #include "replica/tree/auth.h"
 #include "replica/tree/watch.h"
@@ -64,13 +65,14 @@ enum connection_failover {
 
 /* Why nothing more should be read from it. */
 enum pause_reason {
-	PAUSE_CONNECT = 1,  /* its session is being established */
-	PAUSE_THROTTLE = 2, /* too many requests in process, or too large ones */
-	PAUSE_INTAKE = 4,   /* it waits with a write, and none may be made */
-	PAUSE_STALLED = 8,  /* it waits until fewer requests are in process */
-	PAUSE_SASL = 16,    /* its SASL token is being looked at */
-	PAUSE_PAST = 32,    /* it waits with a write that follows a request about the past */
-	PAUSE_SHED = 64,    /* it is closed when its queue is empty (shed.h) */
+	PAUSE_CONNECT = 1,   /* its session is being established */
+	PAUSE_THROTTLE = 2,  /* too many requests in process, or too large ones */
+	PAUSE_INTAKE = 4,    /* it waits with a write, and none may be made */
+	PAUSE_STALLED = 8,   /* it waits until fewer requests are in process */
+	PAUSE_SASL = 16,     /* its SASL token is being looked at */
+	PAUSE_PAST = 32,     /* it waits with a write that follows a request about the past */
+	PAUSE_SHED = 64,     /* it is closed when its queue is empty (shed.h) */
+	PAUSE_BARRIER = 128, /* it waits with a write that follows a sync at the barrier */
 };
 
 enum {
@@ -144,6 +146,8 @@ struct connection {
 	zxid_t seen_zxid; /* what it has seen and we have not: why it is refused */
 	msec_t heard_ms;  /* when its last frame came, or we began to listen again */
 	struct connection_lease lease;
+	struct holder holder;
+	struct writer visibility;
 	enum connection_failover failover;
 	bool is_valid;        /* REVALIDATING: the leader knows the session */
 	bool is_closing;      /* its closeSession was forwarded, or waits for its turn (local.h) */

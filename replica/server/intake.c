@@ -4,8 +4,10 @@
 
 #include "replica/server/action.h"
 #include "replica/server/authentication.h"
+#include "replica/server/barrier.h"
 #include "replica/server/establish.h"
 #include "replica/server/forward.h"
+#include "replica/server/holders.h"
 #include "replica/server/keeper.h"
 #include "replica/server/learners.h"
 #include "replica/server/limiting.h"
@@ -80,6 +82,8 @@ static bool answer_first(struct server *server, struct connection *connection,
 	default:
 		return false;
 	}
+	if (!barrier_passes(server, connection, &queued->request))
+		return false;
 	read_execute(server, connection, &queued->request);
 	return true;
 }
@@ -128,6 +132,8 @@ void intake_drain(struct server *server, struct connection *connection)
 		intake_resume(server, connection, PAUSE_SHED);
 	if (connection->state == CONNECTION_ESTABLISHED && !is_throttled(server, connection))
 		intake_resume(server, connection, PAUSE_THROTTLE);
+	if (connection->visibility.sync_count == 0)
+		intake_resume(server, connection, PAUSE_BARRIER);
 }
 
 void intake_drain_after_past(struct server *server, struct connection *connection)
@@ -162,6 +168,7 @@ static void take_read(struct server *server, struct connection *connection,
 static void take_sync(struct server *server, struct connection *connection,
 		      const struct client_request *request)
 {
+	bool must_queue = barrier_take_sync(server, connection, request);
 	struct queued *queued;
 
 	if (MUTATES(server, SERVER_MUTATION_SYNC_AT_ONCE)) {
@@ -179,13 +186,14 @@ static void take_sync(struct server *server, struct connection *connection,
 			intake_drain(server, connection);
 		return;
 	}
-	if (connection->queue_count == 0 && list_is_empty(&server->role.proposer->proposals)) {
+	if (!must_queue && connection->queue_count == 0 &&
+	    list_is_empty(&server->role.proposer->proposals)) {
 		read_execute(server, connection, request);
 		return;
 	}
 	queued = queue_add(server, connection, request, true);
-	/* If the zxid is applied already, an earlier request will drain the queue. */
-	(void)sync_await(server, queued, server->role.proposed);
+	if (!sync_await(server, queued, server->role.proposed))
+		intake_drain(server, connection);
 }
 
 static void forward(struct server *server, struct connection *connection,
@@ -224,6 +232,8 @@ static void take_write(struct server *server, struct connection *connection,
 		code = ZK_MARSHALLINGERROR;
 	}
 	usage_count_write(server, connection, request);
+	if (request->opcode == ZK_OP_CLOSE_SESSION)
+		holders_release(server, connection);
 	if (request->opcode == ZK_OP_CLOSE_SESSION && local_find(server, connection->session_id)) {
 		connection->is_closing = true;
 		take_read(server, connection, request);
@@ -241,6 +251,7 @@ static void take_write(struct server *server, struct connection *connection,
 		forward(server, connection, request);
 	else
 		propose(server, connection, request);
+	barrier_take_write(server, connection);
 }
 
 /*
@@ -408,12 +419,11 @@ static bool waits_for_intake(const struct server *server, const struct connectio
 		(request.opcode == ZK_OP_SYNC && server->role.kind == SERVER_LEARNER));
 }
 
-static bool waits_for_past(const struct connection *connection, struct bytes frame)
+static bool is_write(const struct connection *connection, struct bytes frame)
 {
 	struct client_request request;
 
-	return connection->past_count > 0 && read_request(connection, frame, 0, &request) &&
-	       zk_opcode_is_write(request.opcode);
+	return read_request(connection, frame, 0, &request) && zk_opcode_is_write(request.opcode);
 }
 
 static bool must_wait(struct server *server, struct connection *connection, struct bytes frame)
@@ -422,8 +432,11 @@ static bool must_wait(struct server *server, struct connection *connection, stru
 	    connection->state == CONNECTION_REVALIDATING ||
 	    (connection->paused & (PAUSE_SASL | PAUSE_SHED)))
 		return true;
-	if (waits_for_past(connection, frame)) {
-		connection_pause(server, connection, PAUSE_PAST);
+	/* A transaction finds its request only at the head of the queue. */
+	if ((connection->past_count > 0 || connection->visibility.sync_count > 0) &&
+	    is_write(connection, frame)) {
+		connection_pause(server, connection,
+				 connection->past_count > 0 ? PAUSE_PAST : PAUSE_BARRIER);
 		return true;
 	}
 	if (waits_for_intake(server, connection, frame)) {
@@ -463,10 +476,20 @@ static void admit_writes(struct server *server)
 	}
 }
 
+static void pass_barrier(struct server *server)
+{
+	struct connection *connection;
+
+	barrier_review(server);
+	while ((connection = barrier_take_released(server)))
+		intake_drain(server, connection);
+}
+
 void intake_unstall(struct server *server)
 {
 	struct list *first;
 
+	pass_barrier(server);
 	admit_writes(server);
 	while (queue_takes_requests(server) && (first = list_first(&server->intake.stalled))) {
 		struct connection *connection = list_item(first, struct connection, stalled);
@@ -487,6 +510,14 @@ static void postpone(struct server *server, struct connection *connection, struc
 			       CONNECTION_BACKLOG_SIZE_MAX);
 }
 
+static bool is_confirmation(const struct connection *connection, struct bytes frame)
+{
+	struct client_request request;
+
+	return list_is_linked(&connection->holder.listener) &&
+	       read_request(connection, frame, 0, &request) && request.xid == ZK_XID_LEASE_NOTE;
+}
+
 void intake_frame(struct server *server, struct connection *connection, struct bytes frame,
 		  msec_t received_ms)
 {
@@ -495,10 +526,14 @@ void intake_frame(struct server *server, struct connection *connection, struct b
 	connection->heard_ms = received_ms;
 	connection->stats.packets_received++;
 	server->stats.packets_received++;
-	if (!list_is_empty(&connection->backlog) || must_wait(server, connection, frame))
+	if (is_confirmation(connection, frame)) {
+		holders_confirm(server, connection);
+		(void)touch_session(server, connection); /* one that is closing stays so */
+	} else if (!list_is_empty(&connection->backlog) || must_wait(server, connection, frame)) {
 		postpone(server, connection, frame, received_ms);
-	else
+	} else {
 		take_frame(server, connection, frame, received_ms);
+	}
 }
 
 static void take_backlog(struct server *server, struct connection *connection)

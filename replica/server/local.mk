@@ -6,6 +6,7 @@ server_sources = \
 	%D%/audit_line.c %D%/audit_line.h \
 	%D%/authentication.c %D%/authentication.h \
 	%D%/author.c %D%/author.h \
+	%D%/barrier.c %D%/barrier.h \
 	%D%/bucket.c %D%/bucket.h \
 	%D%/budget.c %D%/budget.h \
 	%D%/check.c \
@@ -14,6 +15,7 @@ server_sources = \
 	%D%/establish.c %D%/establish.h \
 	%D%/forward.c %D%/forward.h \
 	%D%/hold.c %D%/hold.h \
+	%D%/holders.c %D%/holders.h \
 	%D%/intake.c %D%/intake.h \
 	%D%/keeper.c %D%/keeper.h \
 	%D%/last_listing.c %D%/last_listing.h \
@@ -31,6 +33,7 @@ server_sources = \
 	%D%/read_estimate.c \
 	%D%/read_list.c \
 	%D%/read_multi.c \
+	%D%/readers.h \
 	%D%/recall_log.c %D%/recall_log.h \
 	%D%/reconfig.c %D%/reconfig.h \
 	%D%/relay.c %D%/relay.h \
@@ -45,12 +48,14 @@ server_sources = \
 	%D%/replica_link.c \
 	%D%/replica_memory.c \
 	%D%/replica_prefetch.c \
+	%D%/replica_readers.c \
 	%D%/replica_snapshot.c \
 	%D%/reply.c %D%/reply.h \
 	%D%/role.c %D%/role.h \
 	%D%/server.c %D%/server.h \
 	%D%/server_impl.h \
 	%D%/shed.c %D%/shed.h \
+	%D%/sides.c %D%/sides.h \
 	%D%/stats.c \
 	%D%/sync.c %D%/sync.h \
 	%D%/tick.c \

@@ -30,6 +30,11 @@ enum server_mutation {
 	SERVER_MUTATION_RENEW_UNCONFIRMED, /* a client's contact alone renews its lease */
 	SERVER_MUTATION_DEPOSED_RENEWS,    /* a lease needs no quorum */
 	SERVER_MUTATION_REPORT_ONCE,       /* a lost report is not repeated before UPTODATE */
+	SERVER_MUTATION_NO_CONFIRMATION,   /* a writer does not wait for a holder's confirmation */
+	SERVER_MUTATION_NO_ORPHANS,        /* a read lease ends with its connection */
+	SERVER_MUTATION_HOLD_IGNORED,      /* the leader does not note a learner's read leases */
+	SERVER_MUTATION_NO_INHERITANCE,    /* a new leader forgets who had read leases */
+	SERVER_MUTATION_NEVER_BLIND,       /* it waits neither for witnesses nor after a restart */
 	SERVER_MUTATION_COUNT,
 };
 

@@ -10,6 +10,7 @@
 #include "replica/metrics/operations.h"
 #include "replica/server/action.h"
 #include "replica/server/authentication.h"
+#include "replica/server/barrier.h"
 #include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
@@ -24,6 +25,7 @@
 #include "src/zk/erase.h"
 #include "src/zk/kind.h"
 #include "src/zk/opcode.h"
+#include "src/zk/read_lease.h"
 #include "src/zk/record.h"
 #include "src/zk/unreported.h"
 
@@ -160,6 +162,8 @@ static enum zk_code read_single_query(struct read *read)
 		keeper_note_read(read->server, read->connection, request.query.path);
 	if (code != ZK_NONODE || read->opcode != ZK_OP_GET_DATA)
 		return code;
+	if (bytes_equal_text(request.query.path, ZK_VISIBLE_PATH))
+		return barrier_subscribe(read->server, read->connection);
 	if (!bytes_equal_text(request.query.path, ZK_UNREPORTED_PATH))
 		return keeper_read(read->server, read->connection, request.query.path, read->out);
 	watching_write_unreported(read->server, read->connection, read->out);
@@ -231,6 +235,8 @@ static enum zk_code read_sync(struct read *read)
 	if (!read_path(read, true, &record.path))
 		return ZK_MARSHALLINGERROR;
 	zk_path_record_write(read->out, &record);
+	if (bytes_equal_text(record.path, ZK_READ_LEASE_PATH))
+		barrier_write_grant(read->server, read->connection, read->out);
 	if (read->server->config.recall &&
 	    bytes_equal(record.path, bytes_of_text(ZK_RECALL_PATH))) {
 		zk_recall_offer_write(read->out);

@@ -44,6 +44,7 @@ struct replica *replica_new(const struct replica_config *config, const struct za
 	buf_init(&replica->table, SIZE_MAX);
 	buf_init(&replica->staged_path, SIZE_MAX);
 	replica->config.zab.compares_trees = config->zab.version != NULL;
+	replica->config.zab.has_readers = config->zab.version != NULL;
 	replica->config.zab.logs_moves = config->hold_ms > 0;
 	replica->lapsed_said_ms = ZAB_NEVER_MS;
 	if (!config->is_standalone) {
@@ -189,6 +190,7 @@ void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms)
 	replica->committed = tree_zxid(replica->tree);
 	replica_set_config(replica);
 	replica_report_contradiction(replica);
+	replica_begin_readers(replica);
 	if (replica->zab)
 		zab_start(replica->zab, now_ms);
 	else

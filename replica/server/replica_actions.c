@@ -192,6 +192,7 @@ static void change_role(struct replica *replica, const struct zab_action *action
 	const struct replica_action role = {.type = REPLICA_ROLE, .zab = *action};
 
 	replica_note_failover_phase(replica, action);
+	replica_note_role_for_readers(replica, action);
 	if (action->state == ZAB_LOOKING)
 		replica->looking_ms = replica->now_ms;
 	if (replica_has_read_only_server(replica) ||
@@ -283,7 +284,7 @@ static int take_revalidate(struct replica *replica, zab_link_t link,
 	return error;
 }
 
-static int receive_from_learner(struct replica *replica, zab_link_t link,
+static int receive_from_learner(struct replica *replica, zab_link_t link, int64_t sid,
 				const struct zab_packet *packet)
 {
 	switch (packet->type) {
@@ -293,6 +294,8 @@ static int receive_from_learner(struct replica *replica, zab_link_t link,
 		return take_revalidate(replica, link, packet);
 	case ZAB_PING:
 		return server_learner_touched(replica->server, link, packet->data);
+	case ZAB_READERS:
+		return server_readers_note(replica->server, link, sid, packet->data);
 	default:
 		return 0;
 	}
@@ -312,6 +315,9 @@ static int receive_from_leader(struct replica *replica, const struct zab_packet 
 		error = zab_revalidated_read(packet->data, &id, &is_valid);
 		if (error == 0)
 			server_revalidated(replica->server, id, is_valid);
+		break;
+	case ZAB_READERS:
+		error = server_readers_note(replica->server, ZAB_LINK_NONE, -1, packet->data);
 		break;
 	default:
 		break;
@@ -335,7 +341,7 @@ static void receive(struct replica *replica, const struct zab_action *action)
 		return;
 	if (is_from_learner(replica, action->link)) {
 		server_learner_is(replica->server, action->link, action->sid);
-		error = receive_from_learner(replica, action->link, packet);
+		error = receive_from_learner(replica, action->link, action->sid, packet);
 	} else {
 		error = receive_from_leader(replica, packet);
 	}
@@ -420,6 +426,7 @@ static void follow(struct replica *replica, struct replica_action *action)
 		break;
 	case ZAB_MEMBERS:
 		replica_tell_voter_count(replica);
+		replica_note_members_for_readers(replica);
 		/* While a server runs, it was a transaction that is applied already. */
 		if (!replica->server && replica_tree(replica))
 			replica_set_config(replica);

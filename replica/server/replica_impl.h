@@ -3,6 +3,7 @@
 
 #include "replica/server/audit.h"
 #include "replica/server/mutation.h"
+#include "replica/server/readers.h"
 #include "replica/server/replica.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/snapshot.h"
@@ -18,6 +19,7 @@
  *	replica_hold.c      whether the server survives an election
  *	replica_failover.c  the summary of a failover, for the operator
  *	replica_memory.c    the use and the limits of the memory budget
+ *	replica_readers.c   what is known of read leases between two roles
  *	replica_link.c      bytes of peers: packets
  *	replica_snapshot.c  bytes of peers: the stream behind SNAP; the tree that goes and comes
  */
@@ -110,6 +112,8 @@ struct replica {
 	struct replica_hold hold;
 	bool had_apache_leader; /* The last leader was Apache's, without Keeper's writes. */
 	struct replica_failover failover;
+	struct readers_memory readers;
+	zxid_t readers_members;       /* the version of the configuration that it is about */
 	msec_t lapsed_said_ms;        /* when lapsed leases were last logged */
 	msec_t looking_ms;            /* since when it was LOOKING last */
 	session_id_t next_session_id; /* 0: as the config says */
@@ -230,6 +234,13 @@ void replica_count_outcome_of_all(struct replica *replica, enum failover_outcome
 void replica_end_failover(struct replica *replica);
 void replica_trace_vote(struct replica *replica, const char *direction, int64_t sid,
 			struct bytes bytes);
+
+/* ---- replica_readers.c ---- */
+
+void replica_begin_readers(struct replica *replica);
+/* Call it before replica->state changes. */
+void replica_note_role_for_readers(struct replica *replica, const struct zab_action *role);
+void replica_note_members_for_readers(struct replica *replica);
 
 /* ---- replica_link.c ---- */
 

@@ -54,7 +54,7 @@ static bool is_good(const struct zab_packet *packet)
 static void keep(struct replica *replica, struct zab_packet *packet)
 {
 	if (packet->type != ZAB_REQUEST && packet->type != ZAB_REVALIDATE &&
-	    packet->type != ZAB_PING && packet->type != ZAB_SYNC)
+	    packet->type != ZAB_PING && packet->type != ZAB_SYNC && packet->type != ZAB_READERS)
 		return;
 	buf_reset(&replica->packet);
 	buf_append(&replica->packet, packet->data.data, bytes_size(packet->data));

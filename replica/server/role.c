@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "replica/server/barrier.h"
 #include "replica/server/learners.h"
 #include "replica/server/proposal.h"
 #include "replica/server/relay.h"
@@ -78,6 +79,7 @@ void role_begin(struct server *server, enum server_role role, uint32_t epoch)
 		track_sessions(server);
 		close_orphans(server);
 	}
+	barrier_begin_role(server);
 }
 
 void role_begin_audit(struct server *server)
@@ -91,6 +93,7 @@ void role_end(struct server *server)
 {
 	ASSERT(list_is_empty(&server->role.syncs));
 	sync_forget_all(server);
+	barrier_end_role(server);
 	if (server->role.kind == SERVER_LEARNER)
 		end_learner(server);
 	if (server->role.kind == SERVER_LEADER)

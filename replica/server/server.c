@@ -17,6 +17,7 @@
 #include "replica/server/reply.h"
 #include "replica/server/role.h"
 #include "replica/server/shed.h"
+#include "replica/server/sides.h"
 #include "replica/server/sync.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -73,6 +74,10 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->actions.outgoing);
 	list_init(&server->intake.stalled);
 	list_init(&server->intake.writers);
+	list_init(&server->readers.holders);
+	list_init(&server->readers.listeners);
+	list_init(&server->readers.writers);
+	list_init(&server->readers.released);
 	heap_init(&server->sheds);
 	heap_init(&server->leases.reviews);
 	server->leases.confirmed = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};
@@ -304,6 +309,8 @@ void server_learner_closed(struct server *server, zab_link_t link)
 		learners_forget(server, link);
 	else
 		relay_forget(server, link);
+	if (server->readers.sides)
+		sides_forget(server, link);
 }
 
 void server_deliver(struct server *server, zxid_t zxid, struct bytes bytes)

@@ -138,8 +138,9 @@ struct server_config {
 	 */
 	msec_t (*large_txn_ms)(void *data);
 	void *ensemble_data;
-	struct recall_log *recall; /* is given what is applied; NULL: recall is not offered */
-	struct metrics *metrics;   /* what it counts; NULL: nothing */
+	struct recall_log *recall;      /* is given what is applied; NULL: recall is not offered */
+	struct readers_memory *readers; /* NULL: it has no read leases (readers.h) */
+	struct metrics *metrics;        /* what it counts; NULL: nothing */
 	void (*log)(enum log_level level, const char *text, void *data); /* or NULL */
 	void *log_data;
 	bool traces;            /* The log also gets the level DEBUG. */
@@ -364,6 +365,12 @@ void server_learner_is(struct server *server, zab_link_t link, int64_t sid);
 /* What it asked for and was not answered is forgotten, what it had proposed is not. */
 void server_learner_closed(struct server *server, zab_link_t link);
 
+/*
+ * A READERS packet of the learner sid, or with ZAB_LINK_NONE of the leader. Return 0, or -EBADMSG:
+ * the link is to be closed.
+ */
+int server_readers_note(struct server *server, zab_link_t link, int64_t sid, struct bytes data);
+
 /* ---- events of a learner: what its leader sends ---- */
 
 /* A committed transaction, the next one: apply it, answer who asked for it. It must decode. */
@@ -414,11 +421,11 @@ enum server_action_type {
 	 * ZAB_LINK_NONE one of a client here -> server_synced.
 	 */
 	SERVER_SYNC,
-	/* Send packet to the learner at link: REVALIDATE's answer; a follower's SYNC. */
+	/* Send packet to the learner at link: REVALIDATE's answer; a follower's SYNC; READERS. */
 	SERVER_TO_LEARNER,
 	/* Close link, and log why. No server_learner_closed follows. */
 	SERVER_CLOSE_LEARNER,
-	/* Send packet to the leader: REQUEST, REVALIDATE. */
+	/* Send packet to the leader: REQUEST, REVALIDATE, READERS. */
 	SERVER_TO_LEADER,
 	/* Have the core ask for a handover to the server sid (zab_hand_over). */
 	SERVER_HAND_OVER,

@@ -30,6 +30,8 @@
  *	            sync  forward  proposal                    to the leader, or to the log
  *	            read  watching  past                       from the tree, or from the history
  *	               |
+ *	readers     barrier  sides  holders                    read leases (readers.h)
+ *	               |
  *	clients     usage  authentication  keeper  shed        load, rights and extensions
  *	            touch  ping  lease  local                  how long a session lives
  *	               |
@@ -159,6 +161,7 @@ struct server {
 	struct server_hold hold;
 	struct server_leases leases;
 	struct server_pings pings;
+	struct server_readers readers;
 	msec_t past_reviewed_ms; /* when overdue questions were last looked for */
 	struct heap sheds;       /* the busy connections that are being shed, by deadline */
 	struct server_intake intake;

@@ -1,5 +1,6 @@
 /* A tick closes silent connections, expires sessions and starts the periodic work. */
 #include "replica/server/action.h"
+#include "replica/server/barrier.h"
 #include "replica/server/intake.h"
 #include "replica/server/lease.h"
 #include "replica/server/limiting.h"
@@ -144,6 +145,7 @@ void server_tick(struct server *server, msec_t now_ms, msec_t wall_ms)
 	server->wall_ms = wall_ms;
 	lease_tick(server);
 	ping_tick(server);
+	barrier_tick(server);
 	review_past(server);
 	end_overdue_sheds(server);
 	close_sessionless(server);
@@ -171,6 +173,7 @@ msec_t server_next_tick_ms(const struct server *server)
 		return server->now_ms;
 	due_ms = msec_min(due_ms, lease_next_tick_ms(server));
 	due_ms = msec_min(due_ms, ping_next_tick_ms(server));
+	due_ms = msec_min(due_ms, barrier_next_tick_ms(server));
 	due_ms = msec_min(due_ms, next_past_review_ms(server));
 	if (shed)
 		due_ms = msec_min(due_ms, shed->key);

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "replica/server/authentication.h"
+#include "replica/server/holders.h"
 #include "replica/server/past.h"
 #include "replica/server/reply.h"
 #include "src/base/number.h"
@@ -89,10 +90,13 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 	struct server *server = data;
 
 	note_told(server, type, path);
-	if (authentication_permits(server, connection, acls, ZK_PERM_READ))
+	if (authentication_permits(server, connection, acls, ZK_PERM_READ)) {
 		send_event(server, connection, zxid, type, path);
-	else
+		holders_note_event(server, connection, zxid);
+	} else {
 		connection->unreported_zxid = zxid;
+		holders_note_withheld(server, connection, zxid, type, path);
+	}
 }
 
 /* The key is the same on all servers. A client learns only the hash of its own ids. */

@@ -19,6 +19,7 @@ void zab_take_role(struct zab *zab, enum zab_state state, uint32_t epoch, bool i
 		is_serving && state == ZAB_OBSERVING && zab->follow->leader != zab->vote.leader;
 	action->has_lease = heartbeat_is_active(zab);
 	action->has_keeper_writes = heartbeat_has_keeper_writes(zab);
+	action->has_readers = zab->follow && zab->follow->has_readers;
 	action->moves_since = zab->moves_since;
 	zab->is_serving = is_serving;
 	digests_note_role(zab);

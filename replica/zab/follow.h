@@ -42,6 +42,7 @@ struct follow {
 	bool is_offered; /* the leadership, and the answer is still to be sent */
 	bool has_heartbeats;
 	bool has_keeper_writes;
+	bool has_readers;
 	bool owes_heartbeat;
 	bool is_replaceable; /* as the last heartbeat said */
 	bool is_last_look;

@@ -71,6 +71,7 @@ struct learner {
 	msec_t deadline_ms; /* INT64_MAX while its stream is on the way */
 	msec_t heard_ms;
 	bool has_extensions; /* it knows views and handovers */
+	bool has_readers;    /* Both it and this server know READERS. */
 	bool owes_digest;
 	bool awaits_snapshot; /* LEARNER_PROMISED: this server withholds its tree */
 	struct zab_progress progress;

@@ -30,8 +30,12 @@ void leader_answer(struct zab *zab, zab_link_t link, const struct zab_packet *pa
 	if (!learner || learner->phase != LEARNER_SYNCED)
 		return;
 	feed = &learner->feed;
-	/* A batch may have brought every commit, although the learner is still behind. */
-	if (!feed->is_behind || learner->informed >= zab->lead->informed) {
+	/*
+	 * A batch may have brought every commit, although the learner is still behind. READERS must
+	 * precede the next PING and the next proposal.
+	 */
+	if (!feed->is_behind || learner->informed >= zab->lead->informed ||
+	    packet->type == ZAB_READERS) {
 		zab_send_packet(zab, learner->link, packet);
 		return;
 	}

@@ -274,6 +274,7 @@ void leader_broadcast_packet(struct zab *zab, struct learner *learner,
 		return;
 	case ZAB_REQUEST:
 	case ZAB_REVALIDATE:
+	case ZAB_READERS:
 		if (is_synced)
 			pass_to_application(zab, learner, packet);
 		return;

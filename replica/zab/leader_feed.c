@@ -165,7 +165,7 @@ static void await_newleader_ack(struct zab *zab, struct learner *learner)
 
 static void send_uptodate(struct zab *zab, struct learner *learner)
 {
-	struct zab_packet packet = zab_plain(ZAB_UPTODATE, -1);
+	struct zab_packet packet = zab_plain(ZAB_UPTODATE, learner->has_readers ? ZAB_READERS : -1);
 
 	zab_send_packet(zab, learner->link, &packet);
 	learner->phase = LEARNER_SYNCED;

@@ -109,6 +109,7 @@ static void take_info(struct zab *zab, struct learner *learner, const struct zab
 		drop_older(zab, learner);
 		learner->phase = LEARNER_INFORMED;
 		view_note_info(zab, learner, info.version);
+		learner->has_readers = info.has_readers && zab->config.has_readers;
 		heartbeat_init_peer(zab, learner, info.wants_heartbeats);
 	}
 }

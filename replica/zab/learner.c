@@ -244,6 +244,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.process_id = zab_own_process(zab),
 		.destination = zab->follow->destination,
 		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
+		.has_readers = zab->config.has_readers,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -637,9 +638,10 @@ static bool has_committed_config(const struct zab *zab)
 		MUTATES(zab, ZAB_MUTATION_ACTIVATE_EARLY));
 }
 
-static void take_uptodate(struct zab *zab)
+static void take_uptodate(struct zab *zab, const struct zab_packet *uptodate)
 {
 	zab->follow->phase = FOLLOW_BROADCAST;
+	zab->follow->has_readers = uptodate->zxid == ZAB_READERS && zab->config.has_readers;
 	set_deadline(zab, zab_sync_limit_ms(zab));
 	zab_set_voter_sets(zab, &zab->follow->leaders);
 	zab->may_deliver = true;
@@ -668,7 +670,7 @@ static void take_history(struct zab *zab, const struct zab_packet *packet)
 	if (packet->type == ZAB_NEWLEADER && phase == FOLLOW_HISTORY)
 		take_newleader(zab, packet);
 	else if (packet->type == ZAB_UPTODATE && phase == FOLLOW_ACKED)
-		take_uptodate(zab);
+		take_uptodate(zab, packet);
 	else if (packet->type == ZAB_HEARTBEAT && phase != FOLLOW_HISTORY)
 		heartbeat_take_from_leader(zab, packet->data);
 	else if (packet->type == ZAB_NEWLEADER || packet->type == ZAB_UPTODATE)

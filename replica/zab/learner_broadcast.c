@@ -200,6 +200,7 @@ void learner_broadcast_packet(struct zab *zab, const struct zab_packet *packet)
 		break;
 	case ZAB_SYNC:
 	case ZAB_REVALIDATE:
+	case ZAB_READERS:
 		action = zab_emit(zab, ZAB_RECEIVED, NULL);
 		action->link = zab->follow->link;
 		action->sid = zab->follow->leader;

@@ -89,6 +89,16 @@ bool zab_next_learner(const struct zab *zab, size_t *at, struct zab_learner_stat
 	return false;
 }
 
+bool zab_has_learner_without_readers(const struct zab *zab)
+{
+	leader_for_each(zab, learner)
+	{
+		if (learner->phase >= LEARNER_SYNCING && !learner->has_readers)
+			return true;
+	}
+	return false;
+}
+
 int64_t zab_link_sid(const struct zab *zab, zab_link_t link)
 {
 	const struct learner *learner = leader_find(zab, link);

@@ -144,7 +144,8 @@ struct zab_config {
 	/* See zab/heartbeat.h. This needs a version. With 0, the next two have no effect. */
 	msec_t heartbeat_ms;
 	msec_t silence_ms;
-	bool logs_moves; /* The application logs the moves of sessions while it leads. */
+	bool logs_moves;  /* The application logs the moves of sessions while it leads. */
+	bool has_readers; /* The application exchanges READERS packets. */
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);
@@ -414,6 +415,7 @@ struct zab_action {
 	bool is_doubted; /* NOTIFY: the connection to sid may lead to another ensemble. */
 	bool has_lease;
 	bool has_keeper_writes; /* ROLE: the leader understands those of src/zk/keeper.h. */
+	bool has_readers;       /* ROLE: the leader, or the observer master, knows READERS. */
 	uint32_t moves_since;
 	zxid_t zxid;
 	zxid_t committed;
@@ -494,6 +496,8 @@ bool zab_has_foreign_master(const struct zab *zab);
 
 /* Whether the link is that of the leader, or of a synchronized learner. */
 bool zab_link_is_proven(const struct zab *zab, zab_link_t link);
+/* Whether a learner that may serve clients does not know READERS. */
+bool zab_has_learner_without_readers(const struct zab *zab);
 /* The sid behind an accepted link, or -1. */
 int64_t zab_link_sid(const struct zab *zab, zab_link_t link);
 
