@@ -21,6 +21,10 @@ test_expect_success 'they do so through failovers that keep the connections' '
 	holds "${FAILOVER_SEEDS:-20}" --story failovers
 '
 
+test_expect_success 'no read lease hides a write that has returned' '
+	holds 20 --readers
+'
+
 test_expect_success 'their simulator finds a deliberate bug' '
 	finds 60 close-unapplied
 '

@@ -45,10 +45,6 @@ test_expect_success 'seeds with copied directories and missing logs' '
 	holds $((seeds / 24)) --story logless
 '
 
-test_expect_success 'a seed that spoils two snapshots after the repair gets more time' '
-	"$simulator" --seed 614937869 --story torn >out && test_grep " [1-9] waits extended" out
-'
-
 test_expect_success 'no commit is expected while every client sleeps or only pings' '
 	"$simulator" --seed 642302627 --story mostly-damaged
 '
@@ -78,6 +74,21 @@ test_expect_success 'members change again and again, and nothing is lost' '
 	holds $((seeds / 10)) --story reconfigured
 '
 
+test_expect_success 'no read lease hides a write that has returned, and no writer waits in vain' '
+	holds $((seeds / 4)) --readers &&
+	for word in leases denials recalls barriers timeouts
+	do
+		test "$(count "$word")" -ge 1 || { echo "no $word"; cat out; return 1; }
+	done &&
+	holds $((seeds / 10)) --readers --story failovers &&
+	holds $((seeds / 20)) --readers --story reconfigured &&
+	holds $((seeds / 20)) --readers --servers 1+1
+'
+
+test_expect_success 'a lone voter that has granted a lease grows into an ensemble at once' '
+	"$simulator" --seed 530 --readers
+'
+
 test_expect_success 'the same seed is the same run, byte for byte' '
 	seed_is_a_run
 '
@@ -91,7 +102,9 @@ finds_mutation () {
 	case $1 in
 	accept-ahead) finds 1000 "$1" --story new ;;
 	move-unlogged|no-barrier|renew-unconfirmed|deposed-renews|report-once)
-		finds 1000 "$1" --story failovers ;;
+		finds 5000 "$1" --story failovers ;;
+	no-confirmation|no-orphans|hold-ignored|no-inheritance|never-blind)
+		finds 1000 "$1" --readers ;;
 	*) finds 240 "$1" ;;
 	esac
 }

@@ -157,7 +157,7 @@ test_expect_success APACHE_HTTP 'each value of monitor is one of Apache, by its 
 	http zkfsd keys monitor >zkfsd.monitor &&
 	test_grep "^znode_count int" zkfsd.monitor &&
 	# These are new in 3.9 or 3.10, or our own.
-	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^op_count_|^ttl_node_|^client_(memory_|descriptors)|^tree_memory_|limit_(refusals|delays)|failover|^lease_/d" >unknown &&
+	comm -13 apache.monitor zkfsd.monitor | sed -E "/restore_|snapshot_|^op_count_|^ttl_node_|^client_(memory_|descriptors)|^tree_memory_|limit_(refusals|delays)|failover|^(read_)?lease/d" >unknown &&
 	test_cmp /dev/null unknown
 '
 

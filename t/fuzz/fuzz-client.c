@@ -78,6 +78,14 @@ static void on_event(const struct zk_client_event *event, void *data)
 	ASSERT(!((struct session *)data)->is_closed);
 }
 
+static void on_lease_note(const struct zk_lease_note *note, void *data)
+{
+	const struct session *s = data;
+
+	ASSERT(!s->is_closed && note->kind != ZK_LEASE_VISIBLE);
+	zk_client_confirm(s->client);
+}
+
 static void build(uint8_t kind, struct zk_request *request)
 {
 	struct bytes path = bytes_of_text("/n");
@@ -280,6 +288,9 @@ static void append_body(struct session *s, uint8_t kind, struct buf *frame)
 		zk_recall_offer_write(frame);
 	} else if (kind == 'K') {
 		append_offer(s, frame);
+	} else if (kind == 'L') {
+		zk_lease_note_write(frame,
+				    &(struct zk_lease_note){next_byte(s) % 8, response.data});
 	} else if (kind == 'M') {
 		append_results(s, frame);
 	} else if (kind == 'V') {
@@ -404,6 +415,9 @@ static void run_step(struct session *s, uint8_t step)
 	case 'u':
 		reply(s, ZK_UNIMPLEMENTED);
 		break;
+	case 'v':
+		reply_with(s, ZK_XID_LEASE_NOTE, ZK_OK, next_byte(s));
+		break;
 	case 'w':
 		raw_frame(s, next_byte(s));
 		break;
@@ -436,8 +450,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static struct session session;
 	struct session *s = &session;
-	struct zk_client_callbacks callbacks = {
-		.on_state = on_state, .on_event = on_event, .data = s};
+	struct zk_client_callbacks callbacks = {.on_state = on_state,
+						.on_event = on_event,
+						.on_lease_note = on_lease_note,
+						.data = s};
 	struct zk_client_options options = {.server_count = 2, .timeout_ms = TIMEOUT_MS};
 	uint8_t choice;
 
@@ -447,6 +463,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	options.hard = next_byte(s) & 1;
 	choice = next_byte(s);
 	options.onexpire = choice & 1 ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER;
+	options.awaits_readers = choice & 4;
 	options.authenticates = choice & 8;
 	s->client = zk_client_new(&options, &callbacks, s->now_ms);
 	pump(s);

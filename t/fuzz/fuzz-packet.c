@@ -1,6 +1,7 @@
 #include "t/fuzz/fuzz.h"
 
 #include "replica/quorum/packet.h"
+#include "replica/quorum/readers_note.h"
 #include "replica/quorum/release.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
@@ -52,6 +53,17 @@ static void check_learner_info(struct buf *buf, struct bytes data)
 	check_written(buf, data);
 }
 
+static void check_readers_note(struct buf *buf, struct bytes data)
+{
+	struct readers_note note;
+	struct sid_set sids;
+
+	if (readers_note_read(data, &note, &sids) < 0)
+		return;
+	readers_note_write(buf, note, &sids);
+	check_written(buf, data);
+}
+
 static void check_data(struct buf *buf, struct bytes data)
 {
 	struct zab_heartbeat heartbeat;
@@ -62,6 +74,7 @@ static void check_data(struct buf *buf, struct bytes data)
 
 	check_leader_info(buf, data);
 	check_learner_info(buf, data);
+	check_readers_note(buf, data);
 	if (zab_heartbeat_read(data, &heartbeat) == 0 && bytes_size(data) >= ZAB_HEARTBEAT_SIZE &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 3] <= 1 &&
 	    ((const uint8_t *)data.data)[ZAB_HEARTBEAT_SIZE - 2] <= 1 &&

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "replica/quorum/release.h"
 #include "replica/server/replica.h"
 #include "replica/tree/replay.h"
 #include "src/base/assert.h"
@@ -14,8 +15,8 @@
 
 /*
  * Strange peers of a replica. The first byte says whether it leads (0: alone among observers) or
- * follows; the shakings of hands are ours, and then the input is a run of events, each a control
- * byte and what belongs to it:
+ * follows, and in bit 1 whether all have read leases. The handshakes are ours, and then the input
+ * is a run of events, each a control byte and what belongs to it:
  *
  *	bits 0-1  the link, or the client's connection
  *	bits 4-5  0: bytes on the link, {u16 size, bytes}
@@ -35,6 +36,7 @@ enum { LINK_COUNT = 2, CLIENT_COUNT = 2, TICK_MS = 200, DATA_SIZE_MAX = 1 << 20 
 static const char leader[] = "server.1=a:1:2:participant\nserver.2=b:1:2:observer\n"
 			     "server.3=c:1:2:observer\nversion=0";
 static const char follower[] = "server.1=a:1:2:participant\nserver.2=b:1:2:participant\nversion=0";
+static const char release[] = "zkfs " RELEASE_OLDEST_PEER;
 
 struct write {
 	struct list link;
@@ -58,6 +60,7 @@ struct end {
 struct world {
 	struct replica *replica;
 	bool follows;
+	bool has_readers;
 	bool is_over; /* it can't go on, and said so */
 	struct store store;
 	struct store staged;
@@ -400,7 +403,11 @@ static bool leads(const struct world *world)
 /* An observer, up to its ACK of NEWLEADER. */
 static void observe(struct world *world, struct end *end, int64_t sid)
 {
-	const struct zab_learner_info info = {.sid = sid, .protocol_version = ZAB_PROTOCOL_VERSION};
+	const struct zab_learner_info info = {
+		.sid = sid,
+		.protocol_version = ZAB_PROTOCOL_VERSION,
+		.version = bytes_of_text(world->has_readers ? release : ""),
+		.has_readers = world->has_readers};
 	struct buf data;
 
 	end->link = ++world->last_link;
@@ -452,7 +459,7 @@ static void lead(struct world *world, struct end *end, bool with_diff)
 		return;
 	feed_packet(world, end, ZAB_DIFF, replica_committed(world->replica), BYTES_NULL);
 	feed_packet(world, end, ZAB_NEWLEADER, epoch_zxid, BYTES_NULL);
-	feed_packet(world, end, ZAB_UPTODATE, -1, BYTES_NULL);
+	feed_packet(world, end, ZAB_UPTODATE, world->has_readers ? ZAB_READERS : -1, BYTES_NULL);
 }
 
 static void change_link(struct world *world, int at)
@@ -533,13 +540,14 @@ static void run_event(struct world *world, struct jute_reader *reader)
 
 /* ---- the whole ---- */
 
-static void world_init(struct world *world, bool follows)
+static void world_init(struct world *world, uint8_t role)
 {
+	bool follows = role & 1;
 	const char *members = follows ? follower : leader;
 	const struct zab_durable durable = {.standing = ZAB_EMPTY};
 	struct replica_config config = {0};
 
-	*world = (struct world){.follows = follows, .now_ms = 1000};
+	*world = (struct world){.follows = follows, .has_readers = role & 2, .now_ms = 1000};
 	list_init(&world->writes);
 	for (int at = 0; at < LINK_COUNT; at++)
 		buf_init(&world->ends[at].bytes, SIZE_MAX);
@@ -549,6 +557,7 @@ static void world_init(struct world *world, bool follows)
 	config.zab.myid = 1;
 	config.zab.tick_ms = TICK_MS;
 	config.zab.may_bootstrap = true;
+	config.zab.version = world->has_readers ? release : NULL;
 	ASSERT(members_parse(bytes_of_text(members), &config.zab.members) == 0);
 	world->replica = replica_new(&config, &durable, tree_new(false));
 	members_release(&config.zab.members);
@@ -594,7 +603,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size > FUZZ_SIZE_MAX)
 		size = FUZZ_SIZE_MAX;
 	jute_reader_init(&reader, data, size, FUZZ_SIZE_MAX);
-	world_init(&world, jute_left(&reader) > 0 && (jute_read_byte(&reader) & 1));
+	world_init(&world, (uint8_t)jute_read_byte(&reader));
 	ASSERT(replica_is_serving(world.replica)); /* what follows is about something */
 	while (jute_left(&reader) > 0 && !world.is_over)
 		run_event(&world, &reader);

@@ -7,6 +7,7 @@
 #include "replica/quorum/claim.h"
 #include "replica/quorum/notification.h"
 #include "replica/quorum/packet.h"
+#include "replica/quorum/readers_note.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/endian.h"
@@ -16,6 +17,8 @@
 #include "src/zk/load.h"
 #include "src/zk/opcode.h"
 #include "src/zk/past.h"
+#include "src/zk/read_lease.h"
+#include "src/zk/record.h"
 #include "t/fuzz/corpus-folders.h"
 #include "t/unit/lib/vectors.h"
 
@@ -344,7 +347,8 @@ static void add_notifications(void)
 
 /* ---- fuzz-replica's events ---- */
 
-enum { REPLICA_LEADS = 0, REPLICA_FOLLOWS = 1, EVENT_CLIENT = 0x10, EVENT_LINK = 0x20 };
+enum { REPLICA_LEADS = 0, REPLICA_FOLLOWS = 1, REPLICA_HAS_READERS = 2 };
+enum { EVENT_CLIENT = 0x10, EVENT_LINK = 0x20 };
 
 static void append_event(struct buf *events, uint8_t control, struct bytes bytes)
 {
@@ -411,6 +415,65 @@ static void add_clients(uint8_t role)
 	add("replica", role, nothing, buf_bytes(&events));
 	buf_release(&events);
 	vectors_release(&vectors);
+}
+
+static void append_lease_request(struct buf *events, int32_t xid, int32_t opcode, const char *path)
+{
+	struct buf frame;
+
+	buf_init(&frame, 1 << 10);
+	jute_write_int(&frame, xid);
+	jute_write_int(&frame, opcode);
+	if (path)
+		jute_write_ustring(&frame, bytes_of_text(path));
+	if (opcode == ZK_OP_GET_DATA)
+		jute_write_boolean(&frame, false);
+	append_event(events, EVENT_CLIENT, buf_bytes(&frame));
+	buf_release(&frame);
+}
+
+static void append_readers_note(struct buf *events, uint8_t kind)
+{
+	const struct sid_set sids = {2, {1, 3}};
+	struct buf data, packet;
+
+	buf_init(&data, 1 << 10);
+	buf_init(&packet, 1 << 10);
+	readers_note_write(&data, (struct readers_note){kind, .zxid = zxid_make(1, kind)}, &sids);
+	zab_packet_write(&packet, &(struct zab_packet){.type = ZAB_READERS,
+						       .data = buf_bytes(&data),
+						       .auth_count = -1});
+	add("packet", 9000 + kind, nothing, buf_bytes(&packet));
+	append_event(events, 0, buf_bytes(&packet));
+	buf_release(&data);
+	buf_release(&packet);
+}
+
+/* A holder of read leases that also writes, between the notes of a peer. */
+static void add_readers(uint8_t role)
+{
+	static const uint8_t wait[] = {EVENT_TIME, 0, 30};
+	struct buf events, connect;
+
+	buf_init(&events, 1 << 20);
+	buf_init(&connect, 1 << 10);
+	buf_append(&events, &role, 1);
+	append_readers_note(&events, READERS_STATE);
+	zk_connect_request_write(&connect, &(struct zk_connect_request){
+						   .timeout_ms = 4000,
+						   .password = bytes_of_text("sixteen bytes pw")});
+	append_event(&events, EVENT_CLIENT, buf_bytes(&connect));
+	for (uint8_t kind = READERS_STATE; kind <= READERS_EXPECT; kind++) {
+		append_lease_request(&events, 3 * kind, ZK_OP_SYNC, ZK_READ_LEASE_PATH);
+		append_readers_note(&events, kind);
+		append_lease_request(&events, 3 * kind + 1, ZK_OP_GET_DATA, ZK_VISIBLE_PATH);
+		append_lease_request(&events, ZK_XID_LEASE_NOTE, ZK_OP_PING, NULL);
+		append_lease_request(&events, 3 * kind + 2, ZK_OP_SYNC, ZK_BARRIER_PATH);
+		buf_append(&events, wait, sizeof(wait));
+	}
+	add("replica", 9000 + role, nothing, buf_bytes(&events));
+	buf_release(&events);
+	buf_release(&connect);
 }
 
 /* ---- texts ---- */
@@ -505,6 +568,7 @@ static const char *const scripts[] = {
 	"01ch34a0a1ltzcx",
 	"00kch348993oKAAA\002\377\377oKAAA\0042048oMAAA004.oMAAA214.oMAAA124.oMAAA3114.oMAAA0.q",
 	"00kch49oKAAA\002\377\377oKAAA\0019ltzchoAAAAoOAAAoVAAA4oVAAA3nAAnAAq",
+	"04ch39oAAAoAAAoAAAvLAAA1vLBAA2vLBAA3vLBAA4vLBAA7ltzch3oAAAnAvAAAAq",
 	"00ch0349ltzcx3tzchoAAoAAq",
 	"10sch03tztztzpA3lt\177t\177t\177t\177t\177t\177choAyA",
 	"08chi0gAAA0i1gAAAltzchdoAAAAltzchfltzchi0rA0q",
@@ -691,6 +755,8 @@ int main(int argc, char **argv)
 	add_conversations('<', REPLICA_FOLLOWS);
 	add_clients(REPLICA_LEADS);
 	add_clients(REPLICA_FOLLOWS);
+	add_readers(REPLICA_HAS_READERS | REPLICA_LEADS);
+	add_readers(REPLICA_HAS_READERS | REPLICA_FOLLOWS);
 	add_texts("text", texts, sizeof(texts) / sizeof(texts[0]));
 	add_texts("config", configs, sizeof(configs) / sizeof(configs[0]));
 	add_texts("admin", said, sizeof(said) / sizeof(said[0]));

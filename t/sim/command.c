@@ -25,7 +25,7 @@ struct arguments {
 		"usage: %s [--seed N] [--seeds N] [--mutation NAME] "
 		"[--servers VOTERS[+OBSERVERS]]\n"
 		"              [--ms N] [--story NAME] [--consequences] [--trace] [--hash]\n"
-		"              [--verbose] [--list-mutations]\n",
+		"              [--readers] [--verbose] [--list-mutations]\n",
 		kind->name);
 	exit(2);
 }
@@ -102,6 +102,8 @@ static void parse(char **argv, struct arguments *arguments)
 			options->story = parse_name(kind, sim_story_name, *++argv);
 		} else if (!strcmp(*argv, "--consequences")) {
 			options->only_consequences = true;
+		} else if (!strcmp(*argv, "--readers")) {
+			options->has_readers = true;
 		} else if (!strcmp(*argv, "--trace")) {
 			options->is_tracing = true;
 		} else if (!strcmp(*argv, "--hash")) {
@@ -136,6 +138,8 @@ static void set_replay(const struct sim_kind *kind, const struct sim_options *op
 				 options->chaos_ms);
 	if (options->only_consequences)
 		size += snprintf(replay + size, sizeof(replay) - (size_t)size, " --consequences");
+	if (options->has_readers)
+		size += snprintf(replay + size, sizeof(replay) - (size_t)size, " --readers");
 	if (options->mutation)
 		size += snprintf(replay + size, sizeof(replay) - (size_t)size, " --mutation %s",
 				 kind->mutation_name(options->mutation));

@@ -42,6 +42,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/replica/memory.c %D%/replica/memory.h \
 	%D%/replica/replica.c %D%/replica/replica.h \
 	%D%/replica/rows.c %D%/replica/rows.h \
+	%D%/replica/reader.c %D%/replica/reader.h \
 	%D%/replica/watch.c \
 	%D%/replica/wire.c \
 	%D%/scenario/damaged.c %D%/scenario/damaged.h \

@@ -12,7 +12,7 @@
 enum { SIM_RECOVERY_MS_MAX = 12000 };
 
 /* How often a run has met what, in the order in which it was said first. */
-enum { SIM_TALLY_MAX = 32 };
+enum { SIM_TALLY_MAX = 48 };
 struct sim_tally {
 	struct {
 		const char *what; /* a literal */

@@ -269,6 +269,8 @@ static void submit(struct whole_client *client, struct zk_request *request, cons
 	asked->client = client;
 	asked->opcode = request->opcode;
 	asked->has_watch = has_watch;
+	/* It also succeeds without a change, of which no reader would hear. */
+	request->skips_barrier = request->opcode == ZK_OP_REMOVE_RECURSIVE;
 	asked->is_ephemeral = request->opcode == ZK_OP_CREATE2 &&
 			      zk_change_read(request->opcode, zk_request_body(request), &change) &&
 			      change.flags == ZK_EPHEMERAL;
@@ -525,6 +527,8 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 	struct whole_client *client = data;
 
 	sim_trace(client->world, client->node, zk_client_state_name(state), new_session, 0, 0);
+	if (state != ZK_CLIENT_CONNECTED)
+		whole_reader_drop(client);
 	client->is_over = client->is_over || state == ZK_CLIENT_CLOSED;
 }
 
@@ -541,9 +545,12 @@ static void begin_life(struct whole_client *client)
 		.seed = prng_next(&client->chance),
 		.onexpire = ZK_ONEXPIRE_RECOVER,
 		.hard = sim_one_in(&client->chance, 2),
+		.awaits_readers = client->reader.all != NULL,
 	};
-	const struct zk_client_callbacks callbacks = {
-		.on_state = on_state, .on_event = on_event, .data = client};
+	const struct zk_client_callbacks callbacks = {.on_state = on_state,
+						      .on_event = on_event,
+						      .on_lease_note = whole_reader_take_note,
+						      .data = client};
 
 	client->client = zk_client_new(&options, &callbacks, whole_client_now_ms(client));
 	client->is_asleep = false;
@@ -562,6 +569,7 @@ static void end_life(struct whole_client *client)
 	sim_trace(client->world, client->node, "end", 0, 0, 0);
 	whole_client_hang_up(client);
 	sim_timer_stop(client->world, &client->tick);
+	whole_reader_end_life(client);
 	zk_client_free(client->client);
 	client->client = NULL;
 	list_for_each_safe (&client->asked, at)
@@ -650,6 +658,7 @@ static void live(struct whole_client *client)
 		end_life(client);
 	} else if (sim_one_in(&client->chance, CLOSE_ONE_IN)) {
 		client->is_closing = true;
+		whole_reader_drop(client);
 		zk_client_close(client->client, whole_client_now_ms(client));
 		whole_client_pump(client);
 	} else if (sim_one_in(&client->chance, is_waiting ? GIVE_UP_ONE_IN : MOVE_ONE_IN)) {
@@ -662,6 +671,7 @@ static void live(struct whole_client *client)
 		   zk_client_pending(client->client) < PENDING_MAX) {
 		if (!client->has_prepared)
 			prepare(client);
+		whole_reader_use(client);
 		for (int count = 1 + below(client, 3); count > 0; count--)
 			ask_something(client);
 		whole_client_pump(client);
@@ -756,6 +766,12 @@ bool whole_client_reconfigure(struct whole_client *client, const char *server_li
 	submit(client, &request, "/zookeeper/config", false, BYTES_NULL);
 	whole_client_pump(client);
 	return true;
+}
+
+void whole_client_write(struct whole_client *client)
+{
+	create(client, "/last-", ZK_PERSISTENT_SEQUENTIAL);
+	whole_client_pump(client);
 }
 
 static void read_watched(struct whole_client *client, enum whole_watch type, struct bytes path)

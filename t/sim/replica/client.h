@@ -7,6 +7,7 @@
 #include "src/base/map.h"
 #include "src/zk/client.h"
 #include "t/sim/check/tree.h"
+#include "t/sim/replica/reader.h"
 #include "t/sim/world/net.h"
 
 /*
@@ -45,6 +46,7 @@ struct whole_client {
 	bool holds_lock; /* it renews its lease, and leaves a silent server early */
 	bool is_stopped; /* it asks for nothing more, and never moves by itself */
 	struct sim_timer think;
+	struct whole_reader reader;
 
 	/* A life. */
 	struct zk_client *client; /* NULL: none */
@@ -95,6 +97,8 @@ bool whole_client_is_idle(const struct whole_client *client);
 void whole_client_check_refused(struct whole_client *client);
 /* Ask for a configuration with these lines. False: it is not connected; but it wakes up. */
 bool whole_client_reconfigure(struct whole_client *client, const char *server_lines);
+/* Create a znode, whatever the others have done. */
+void whole_client_write(struct whole_client *client);
 /* Read everything that it watches, so that what it should have been told shows. */
 void whole_client_read_all(struct whole_client *client);
 

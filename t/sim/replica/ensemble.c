@@ -20,6 +20,7 @@ enum {
 struct crowd {
 	struct whole_check *check;
 	struct whole_client clients[CLIENTS_MAX];
+	struct whole_readers readers;
 	msec_t timeout_ms_max;
 };
 
@@ -92,7 +93,11 @@ static void make_clients(struct sim_ensemble *ensemble)
 				  prng_next(&ensemble->chance));
 		crowd->clients[i].dozes = i % 2 == 1;
 		crowd->clients[i].holds_lock = i == 0;
+		if (ensemble->options.has_readers)
+			whole_reader_init(&crowd->clients[i], &crowd->readers);
 	}
+	crowd->readers = (struct whole_readers){
+		.clients = crowd->clients, .count = ensemble->client_count, .ensemble = ensemble};
 }
 
 /* Servers that must not serve stay with the checker of what was before. */
@@ -171,6 +176,49 @@ static void rest(struct sim_ensemble *ensemble)
 				 sessions[i]);
 }
 
+static bool is_everybody_past_barrier(struct sim_ensemble *ensemble)
+{
+	for (int i = 0; i < ensemble->client_count; i++)
+		if (crowd_of(ensemble)->clients[i].reader.awaited_zxid != 0)
+			return false;
+	return is_everybody_idle(ensemble);
+}
+
+static uint64_t count_timeouts(const struct sim_ensemble *ensemble)
+{
+	uint64_t count = 0;
+
+	for (int i = 0; i < ensemble->client_count; i++)
+		count += crowd_of(ensemble)->clients[i].reader.counts.timeouts;
+	return count;
+}
+
+/* Without a fault, no wait at the barrier ends by its time limit. */
+static void pass_barriers(struct sim_ensemble *ensemble)
+{
+	struct whole_client *clients = crowd_of(ensemble)->clients;
+	struct sim_world *world = &ensemble->world;
+	uint64_t count;
+
+	for (int i = 0; i < ensemble->client_count; i++)
+		clients[i].reader.is_prompt = true;
+	sim_world_run_until(world, world->now_us + (int64_t)3 * ZK_READ_LEASE_MS * 1000);
+	count = count_timeouts(ensemble);
+	for (int round = 0; round < 3 && !world->has_failed; round++) {
+		for (int i = 0; i < ensemble->client_count; i++) {
+			whole_reader_use(&clients[i]);
+			whole_client_write(&clients[i]);
+		}
+		if (!sim_ensemble_need(ensemble, is_everybody_past_barrier,
+				       world->now_us + SIM_RECOVERY_MS_MAX * INT64_C(1000),
+				       "a client stays at the barrier"))
+			return;
+	}
+	if (count_timeouts(ensemble) != count)
+		sim_fail(world,
+			 "a write has waited for the whole length of a lease, without a fault");
+}
+
 static void check_all(struct sim_ensemble *ensemble)
 {
 	struct crowd *crowd = crowd_of(ensemble);
@@ -210,6 +258,8 @@ static void recover(struct sim_ensemble *ensemble, int64_t until_us)
 			       "not every client is answered"))
 		return;
 	rest(ensemble);
+	if (ensemble->options.has_readers)
+		pass_barriers(ensemble);
 	until_us = ensemble->world.now_us + ANSWERS_US_MAX;
 	if (!sim_ensemble_need(ensemble, is_everybody_idle, until_us,
 			       "not every client is connected"))
@@ -258,6 +308,13 @@ static void count(const struct sim_ensemble *ensemble, struct sim_tally *tally)
 		sim_tally_add(tally, "out of memory", client->counts.out_of_memory);
 		sim_tally_add(tally, "unknown", client->counts.unknown);
 		sim_tally_add(tally, "resolved", client->counts.resolved);
+		if (!ensemble->options.has_readers)
+			continue;
+		sim_tally_add(tally, "leases", client->reader.counts.leases);
+		sim_tally_add(tally, "denials", client->reader.counts.denials);
+		sim_tally_add(tally, "recalls", client->reader.counts.recalls);
+		sim_tally_add(tally, "barriers", client->reader.counts.barriers);
+		sim_tally_add(tally, "timeouts", client->reader.counts.timeouts);
 	}
 }
 
@@ -285,6 +342,11 @@ static const char *mutation_name(int mutation)
 		[SERVER_MUTATION_RENEW_UNCONFIRMED] = "renew-unconfirmed",
 		[SERVER_MUTATION_DEPOSED_RENEWS] = "deposed-renews",
 		[SERVER_MUTATION_REPORT_ONCE] = "report-once",
+		[SERVER_MUTATION_NO_CONFIRMATION] = "no-confirmation",
+		[SERVER_MUTATION_NO_ORPHANS] = "no-orphans",
+		[SERVER_MUTATION_HOLD_IGNORED] = "hold-ignored",
+		[SERVER_MUTATION_NO_INHERITANCE] = "no-inheritance",
+		[SERVER_MUTATION_NEVER_BLIND] = "never-blind",
 	};
 
 	return mutation < SERVER_MUTATION_COUNT ? names[mutation] : NULL;

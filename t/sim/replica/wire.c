@@ -24,7 +24,7 @@ static void note_sent(struct whole_client *client, const uint8_t *frame)
 	size_t at = (client->sent_first + client->sent_count) % WHOLE_SENT_MAX;
 
 	sim_trace(client->world, client->node, zk_opcode_name(opcode), xid, 0, 0);
-	if (xid == ZK_XID_PING || xid == ZK_XID_AUTH)
+	if (xid == ZK_XID_PING || xid == ZK_XID_AUTH || xid == ZK_XID_LEASE_NOTE)
 		return;
 	ASSERT(client->sent_count < WHOLE_SENT_MAX);
 	client->sent[at].xid = xid;
@@ -153,7 +153,10 @@ static void note_frame(struct whole_client *client, struct bytes frame)
 
 	jute_reader_init(&reader, frame.data, bytes_size(frame), bytes_size(frame));
 	zk_reply_header_read(&reader, &header);
-	if (reader.error || header.xid == ZK_XID_NOTIFICATION || header.xid == ZK_XID_AUTH)
+	if (!reader.error && header.xid != ZK_XID_PING)
+		whole_reader_hear(client, header.zxid);
+	if (reader.error || header.xid == ZK_XID_NOTIFICATION || header.xid == ZK_XID_AUTH ||
+	    header.xid == ZK_XID_LEASE_NOTE)
 		return;
 	sim_trace(client->world, client->node, "reply", header.xid, header.zxid, header.err);
 	if (header.zxid > 0 && header.zxid < client->seen)
@@ -192,6 +195,7 @@ static void take_frame(struct whole_client *client, struct bytes frame)
 			 client->node);
 	ASSERT(client->link == link);
 	note_lease(client);
+	whole_reader_review(client);
 }
 
 static void receive(struct whole_client *client, uint64_t link, struct bytes bytes)

@@ -29,6 +29,7 @@ struct sim_options {
 	 * written the script judges alone (sim_host.is_scripted). */
 	bool is_scripted;
 	bool only_consequences; /* check/check.h */
+	bool has_readers;       /* replica/reader.h */
 	bool is_tracing;
 };
 void sim_options_init(struct sim_options *options);

@@ -257,8 +257,8 @@ static void an_incomplete_extension_is_unsupported(void **state)
 	for (size_t size = 24; size <= buf.size; size++) {
 		assert_int_equal(zab_learner_info_read(first(buf_bytes(&buf), size), &info), 0);
 		assert_false(info.wants_heartbeats);
-		/* 1.3.0 may omit trunc_floor. */
-		assert_int_equal(release_is_unsupported(info.version), size < buf.size - 8);
+		/* 1.3.0 may omit trunc_floor, and lacks has_readers. */
+		assert_int_equal(release_is_unsupported(info.version), size < buf.size - 8 - 1);
 	}
 	assert_int_equal(info.process_id, 5);
 	assert_int_equal(info.destination.ensemble_id, 6);
