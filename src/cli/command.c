@@ -437,6 +437,8 @@ int command_run(struct shell *shell, const struct words *words)
 	if (command->instead && *command->instead)
 		(void)shell_fail(shell, "%s", command->instead);
 	status = run_found(shell, command, words);
+	if (shell->session)
+		session_await_readers(shell->session);
 	if (status != SHELL_OK && command->run == command_connect)
 		shell_leave_servers(shell);
 	return status;

@@ -273,6 +273,21 @@ void session_pause(struct session *session, msec_t pause_ms)
 	uv_close((uv_handle_t *)timer, (uv_close_cb)free);
 }
 
+void session_await_readers(struct session *session)
+{
+	const struct zk_client *client = client_session(session->client);
+	zxid_t zxid = zk_client_written_zxid(client);
+	uv_timer_t *timer;
+
+	if (zk_client_is_visible(client, zxid))
+		return;
+	timer = start_timer(session, ZK_READ_LEASE_MS);
+	while (uv_is_active((uv_handle_t *)timer) && !zk_client_is_visible(client, zxid))
+		loop_turn(session->loop, true);
+	uv_close((uv_handle_t *)timer, (uv_close_cb)free);
+	client_note_visible(session->client, zxid);
+}
+
 /* ---- requests ---- */
 
 static void copy_body(struct answer *answer, const struct jute_reader *body)

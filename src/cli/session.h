@@ -71,6 +71,9 @@ bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_
 /* Let that time pass, and keep the session alive meanwhile. */
 void session_pause(struct session *session, msec_t pause_ms);
 
+/* Wait until no mount can miss the session's writes (src/zk/read_lease.h). */
+void session_await_readers(struct session *session);
+
 struct answer {
 	int32_t code;
 	struct jute_reader body; /* if it was not resolved; an error may have a reason here */

@@ -203,6 +203,7 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 			   .takes_read_only = settings->takes_read_only,
 			   .begins_with_first = strcmp(shell->server, shell->config.server) == 0,
 			   .waits_for_long_replies = true,
+			   .awaits_readers = true,
 			   .onexpire = ZK_ONEXPIRE_FAIL,
 			   .tls = shell->profile->tls,
 			   .sasl = shell->profile->sasl,
