@@ -130,7 +130,7 @@ static void check_nodes(const struct fs *fs)
 	list_for_each (&fs->requests, at) {
 		const struct request *request = list_item(at, struct request, link);
 
-		ASSERT(!request->answered);
+		ASSERT(request->answered == request->is_late);
 		lock_count -= (request->dirs[0] != NULL) + (request->dirs[1] != NULL) +
 			      (request->inode != NULL);
 	}

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "fs/core/inval.h"
 #include "fs/core/signals.h"
 #include "fs/file/commit.h"
 #include "fs/file/settle.h"
@@ -32,6 +33,15 @@ static void on_deadline(uv_timer_t *timer)
 	ending->on_timeout(ending->data);
 }
 
+/* The server takes the end of the session for the end of its read lease. */
+static void close_session(struct fs *fs)
+{
+	fs->fresh.has_ended = true;
+	if (fresh_kernel_may_have_names(fs) && !is_unmounted(fs))
+		inval_all_inodes(fs);
+	client_close(fs->client);
+}
+
 /* A release can take several requests, and a closing client would refuse the later ones. */
 static void await_other_locks(uv_timer_t *timer)
 {
@@ -45,7 +55,7 @@ static void await_other_locks(uv_timer_t *timer)
 		return;
 	}
 	uv_timer_start(timer, on_deadline, (uint64_t)left_ms, 0);
-	client_close(fs->client);
+	close_session(fs);
 }
 
 static void on_all_committed(void *data, int error)
@@ -58,7 +68,7 @@ static void on_all_committed(void *data, int error)
 		log_error("mount", "cannot commit the changes to an open file: %s",
 			  strerror(error));
 	if (!leased) {
-		client_close(fs->client);
+		close_session(fs);
 		return;
 	}
 	log_warn("lock", "%s is still locked, so the session is left to expire", leased);

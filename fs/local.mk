@@ -12,6 +12,7 @@ fs_libfs_a_SOURCES = \
 	%D%/describe.c %D%/describe.h \
 	%D%/ending.c %D%/ending.h \
 	%D%/failover.c %D%/failover.h \
+	%D%/gate.c %D%/gate.h \
 	%D%/herd.c %D%/herd.h \
 	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \

@@ -13,9 +13,11 @@
 #include "fs/core/request.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
+#include "fs/events/recall.h"
 #include "fs/failover.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
+#include "fs/gate.h"
 #include "fs/herd.h"
 #include "fs/home.h"
 #include "fs/kernel.h"
@@ -165,6 +167,8 @@ static void on_lost(struct mount *mount)
 	if (!mount->fs.session_live)
 		return;
 	mount->fs.session_live = mount->fs.syncs_by_txn = false;
+	recall_disconnected(&mount->fs);
+	gate_disconnected(mount->fs.gate);
 	virtual_disconnected(&mount->fs);
 	refusal_connection_changed(mount->refusal);
 	znode_note_loss(&mount->fs);
@@ -319,6 +323,13 @@ static void on_event(const struct zk_client_event *event, void *data)
 	contenders_resume(&mount->fs);
 }
 
+static void on_lease_note(const struct zk_lease_note *note, void *data)
+{
+	struct mount *mount = data;
+
+	recall_take_note(&mount->fs, note);
+}
+
 static void on_recall(void *data)
 {
 	struct mount *mount = data;
@@ -418,6 +429,7 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	program_print_status(&mount->program, buf);
 	if (fs->root_is_missing || fs->root_is_link)
 		buf_append_text(buf, "root_missing yes\n");
+	gate_print_status(fs->gate, buf);
 	stale_print_status(mount->stale, buf);
 	memory_print_status(mount->memory, buf);
 	if (!mount->replica)
@@ -513,6 +525,7 @@ static void init_fs(struct mount *mount)
 		.frame_size_max = options->jute_maxbuffer,
 		.onexpire = options->fails_on_expire ? ZK_ONEXPIRE_FAIL : ZK_ONEXPIRE_RECOVER,
 		.hard = options->hard,
+		.awaits_readers = !options->nocto,
 		.begins_with_first = mount->replica != NULL,
 		.tls = mount->secure.session,
 		.first_tls = mount->replica ? mount->secure.word : NULL,
@@ -524,6 +537,7 @@ static void init_fs(struct mount *mount)
 		.on_event = on_event,
 		.on_recall = on_recall,
 		.on_watching = on_watching,
+		.on_lease_note = on_lease_note,
 		.data = mount,
 	};
 
@@ -546,6 +560,9 @@ static void init_fs(struct mount *mount)
 	fs->inject = inject_new(fs);
 	fs->virtual = virtual_new(fs);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
+	fresh_init(fs);
+	fs->recall = recall_new(fs);
+	fs->gate = gate_new(fs);
 	mount->memory = memory_new(fs);
 	mount->check = check_new(fs);
 	authenticate(fs);
@@ -574,6 +591,7 @@ static void release(struct mount *mount)
 {
 	struct fs *fs = &mount->fs;
 
+	fresh_release(fs);
 	request_fail_all(fs, EIO);
 	inval_free(fs->inval);
 	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
@@ -590,6 +608,8 @@ static void release(struct mount *mount)
 	stale_free(mount->stale);
 	file_discard_unfinished(fs);
 	client_free(fs->client);
+	gate_free(fs->gate);
+	recall_free(fs->recall);
 	herd_free(mount->herd);
 	refusal_free(mount->refusal);
 	inject_free(fs->inject);

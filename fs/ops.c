@@ -16,6 +16,7 @@
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
 #include "fs/file/sync.h"
+#include "fs/gate.h"
 #include "fs/lock/lock.h"
 #include "fs/mount_flags.h"
 #include "fs/names/attr.h"
@@ -29,6 +30,7 @@
 #include "fs/past/past.h"
 #include "src/base/lock_ioctl.h"
 #include "src/base/log.h"
+#include "src/base/text.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {
@@ -94,14 +96,34 @@ static struct request *begin_on_inode(fuse_req_t fuse, struct node *node)
 	return request;
 }
 
+/* Its success means that all mounts show the change, whichever request has committed that. */
+static struct request *as_change(struct request *request)
+{
+	request->awaits_readers = true;
+	return request;
+}
+
+/* Run the handler of a request that shows the node, once the mount is current. */
+static void show(fuse_req_t fuse, enum gate_need need, struct gated call)
+{
+	call.request = request_begin(fs_of(fuse), fuse);
+	gate_pass(&call, need);
+}
+
 /* ---- names ---- */
+
+static void run_lookup(struct gated *call)
+{
+	namespace_lookup(call->request, call->node, call->name);
+}
 
 static void op_lookup(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && !inject_takes_lookup(fs_of(fuse), fuse, dir, name))
-		namespace_lookup(begin_in_dir(fuse, dir), dir, name);
+		gate_pass_lookup(
+			&(struct gated){begin_in_dir(fuse, dir), dir, name, .then = run_lookup});
 }
 
 static void op_forget(fuse_req_t fuse, fuse_ino_t nodeid, uint64_t count)
@@ -123,7 +145,7 @@ static void op_create(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && may_write(fuse))
-		namespace_create(begin_in_dir(fuse, dir), dir, name, mode, fi);
+		namespace_create(as_change(begin_in_dir(fuse, dir)), dir, name, mode, fi);
 }
 
 static void op_mknod(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_t mode,
@@ -132,7 +154,7 @@ static void op_mknod(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, mode) && may_write(fuse))
-		namespace_mknod(begin_in_dir(fuse, dir), dir, name, mode);
+		namespace_mknod(as_change(begin_in_dir(fuse, dir)), dir, name, mode);
 }
 
 static void op_mkdir(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_t mode)
@@ -141,7 +163,7 @@ static void op_mkdir(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_
 
 	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFDIR | mode) &&
 	    may_write(fuse))
-		namespace_mkdir(begin_in_dir(fuse, dir), dir, name, mode);
+		namespace_mkdir(as_change(begin_in_dir(fuse, dir)), dir, name, mode);
 }
 
 static void op_unlink(fuse_req_t fuse, fuse_ino_t parent, const char *name)
@@ -149,7 +171,7 @@ static void op_unlink(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && !inject_takes_remove(fs_of(fuse), fuse, dir, name) && may_write(fuse))
-		namespace_unlink(begin_in_dir(fuse, dir), dir, name);
+		namespace_unlink(as_change(begin_in_dir(fuse, dir)), dir, name);
 }
 
 static void op_rmdir(fuse_req_t fuse, fuse_ino_t parent, const char *name)
@@ -157,7 +179,7 @@ static void op_rmdir(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && !inject_takes_remove(fs_of(fuse), fuse, dir, name) && may_write(fuse))
-		namespace_rmdir(begin_in_dir(fuse, dir), dir, name);
+		namespace_rmdir(as_change(begin_in_dir(fuse, dir)), dir, name);
 }
 
 static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
@@ -169,7 +191,7 @@ static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
 
 	if (!to_dir || inject_takes_remove(fs_of(fuse), fuse, dir, name) || !may_write(fuse))
 		return;
-	request = begin_in_dir(fuse, dir);
+	request = as_change(begin_in_dir(fuse, dir));
 	if (dir != to_dir) {
 		request_locks_dir(request, to_dir);
 		request->renames_between_dirs = true;
@@ -182,7 +204,12 @@ static void op_symlink(fuse_req_t fuse, const char *target, fuse_ino_t parent, c
 	struct node *dir = node_or_refuse(fuse, parent);
 
 	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK) && may_write(fuse))
-		namespace_symlink(begin_in_dir(fuse, dir), dir, name, target);
+		namespace_symlink(as_change(begin_in_dir(fuse, dir)), dir, name, target);
+}
+
+static void run_readlink(struct gated *call)
+{
+	link_read(call->request, call->node);
 }
 
 static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
@@ -190,7 +217,7 @@ static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
 	struct node *node = node_or_refuse(fuse, nodeid);
 
 	if (node)
-		link_read(request_begin(fs_of(fuse), fuse), node);
+		show(fuse, GATE_VALUE, (struct gated){.node = node, .then = run_readlink});
 }
 
 /* False: answered. */
@@ -216,7 +243,7 @@ static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, co
 
 	if (!to_dir || !may_write(fuse))
 		return;
-	request = begin_in_dir(fuse, to_dir);
+	request = as_change(begin_in_dir(fuse, to_dir));
 	request_locks_inode(request, source);
 	link_copy(request, source, to_dir, to_name);
 }
@@ -231,12 +258,22 @@ static void getattr_when_ready(struct request *request, struct node *node)
 		attr_get(request, node);
 }
 
+static void run_getattr(struct gated *call)
+{
+	getattr_when_ready(call->request, call->node);
+}
+
 static void op_getattr(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
 
-	if (node && !inject_takes_attr(fs_of(fuse), fuse, node))
-		getattr_when_ready(request_begin(fs_of(fuse), fuse), node);
+	if (!node || inject_takes_attr(fs_of(fuse), fuse, node))
+		return;
+	if (node_is_root(node))
+		gate_pass_root(&(struct gated){request_begin(fs_of(fuse), fuse), node,
+					       .then = run_getattr});
+	else
+		show(fuse, GATE_ATTRS, (struct gated){.node = node, .then = run_getattr});
 }
 
 static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, int to_set,
@@ -248,7 +285,7 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 		return;
 	node->is_being_set = true;
 	if (!inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
-		attr_set(begin_on_inode(fuse, node), node, attr, to_set, fi);
+		attr_set(as_change(begin_on_inode(fuse, node)), node, attr, to_set, fi);
 }
 
 static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void *argument,
@@ -277,11 +314,21 @@ static void op_statfs(fuse_req_t fuse, fuse_ino_t nodeid)
 		statfs_get(request_begin(fs_of(fuse), fuse), node);
 }
 
+static void run_getxattr(struct gated *call)
+{
+	xattr_get(call->request, call->node, call->name, call->size);
+}
+
+/* The kernel asks for security.capability before each write(2), and no znode has that. */
 static void op_getxattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name, size_t size)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
 
-	if (node)
+	if (node && text_begins_with(name, "user."))
+		show(fuse, GATE_ATTRS,
+		     (struct gated){
+			     .node = node, .name = name, .size = size, .then = run_getxattr});
+	else if (node)
 		xattr_get(request_begin(fs_of(fuse), fuse), node, name, size);
 }
 
@@ -291,7 +338,7 @@ static void op_setxattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name, co
 	struct node *node = node_or_refuse(fuse, nodeid);
 
 	if (node && may_write(fuse))
-		xattr_set(begin_on_inode(fuse, node), node, name, value, size);
+		xattr_set(as_change(begin_on_inode(fuse, node)), node, name, value, size);
 }
 
 static void op_removexattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name)
@@ -299,7 +346,7 @@ static void op_removexattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name)
 	struct node *node = node_or_refuse(fuse, nodeid);
 
 	if (node && may_write(fuse))
-		xattr_remove(begin_on_inode(fuse, node), node, name);
+		xattr_remove(as_change(begin_on_inode(fuse, node)), node, name);
 }
 
 static void op_listxattr(fuse_req_t fuse, fuse_ino_t nodeid, size_t size)
@@ -312,6 +359,11 @@ static void op_listxattr(fuse_req_t fuse, fuse_ino_t nodeid, size_t size)
 
 /* ---- directories ---- */
 
+static void run_opendir(struct gated *call)
+{
+	dir_open(call->request, call->node, &call->fi);
+}
+
 static void op_opendir(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *dir = node_or_refuse(fuse, nodeid);
@@ -319,25 +371,42 @@ static void op_opendir(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info
 	if (dir && !node_is_dir(dir))
 		refuse(fuse, ENOTDIR);
 	else if (dir)
-		dir_open(request_begin(fs_of(fuse), fuse), dir, fi);
+		show(fuse, GATE_NAMES, (struct gated){.node = dir, .fi = *fi, .then = run_opendir});
+}
+
+static void run_readdir(struct gated *call)
+{
+	dir_read(call->request, &call->fi, call->size, call->offset, false);
+}
+
+static void run_readdirplus(struct gated *call)
+{
+	dir_read(call->request, &call->fi, call->size, call->offset, true);
+}
+
+/* A read from the start takes the names. The later ones only pass on attributes to be cached. */
+static void read_dir(fuse_req_t fuse, fuse_ino_t nodeid, struct gated call)
+{
+	call.node = node_or_refuse(fuse, nodeid);
+	if (!call.node)
+		return;
+	call.request = begin_in_dir(fuse, call.node);
+	gate_pass(&call, call.offset == 0 ? GATE_NAMES : GATE_NOTHING);
 }
 
 static void op_readdir(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t offset,
 		       struct fuse_file_info *fi)
 {
-	struct node *dir = node_or_refuse(fuse, nodeid);
-
-	if (dir)
-		dir_read(begin_in_dir(fuse, dir), fi, size, offset, false);
+	read_dir(fuse, nodeid,
+		 (struct gated){.fi = *fi, .size = size, .offset = offset, .then = run_readdir});
 }
 
 static void op_readdirplus(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t offset,
 			   struct fuse_file_info *fi)
 {
-	struct node *dir = node_or_refuse(fuse, nodeid);
-
-	if (dir)
-		dir_read(begin_in_dir(fuse, dir), fi, size, offset, true);
+	read_dir(
+		fuse, nodeid,
+		(struct gated){.fi = *fi, .size = size, .offset = offset, .then = run_readdirplus});
 }
 
 static void op_releasedir(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -350,7 +419,7 @@ static void op_fsyncdir(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct
 	struct node *dir = node_or_refuse(fuse, nodeid);
 
 	if (dir && has_quorum(fuse))
-		sync_dir(request_begin(fs_of(fuse), fuse), dir);
+		sync_dir(as_change(request_begin(fs_of(fuse), fuse)), dir);
 }
 
 /* ---- values ---- */
@@ -358,6 +427,11 @@ static void op_fsyncdir(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct
 static bool opens_for_writing(const struct fuse_file_info *fi)
 {
 	return (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
+}
+
+static void run_open(struct gated *call)
+{
+	file_open(call->request, call->node, &call->fi);
 }
 
 static void op_open(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -371,9 +445,15 @@ static void op_open(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *f
 	if (is_virtual(node))
 		virtual_open(request_begin(fs_of(fuse), fuse), node, fi);
 	else
-		file_open(request_begin(fs_of(fuse), fuse), node, fi);
+		show(fuse, GATE_VALUE, (struct gated){.node = node, .fi = *fi, .then = run_open});
 }
 
+static void run_read(struct gated *call)
+{
+	file_read(call->request, &call->fi, call->size, call->offset);
+}
+
+/* A READ for the page cache has no lock owner. It must not wait, because its page is locked. */
 static void op_read(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t offset,
 		    struct fuse_file_info *fi)
 {
@@ -381,6 +461,13 @@ static void op_read(fuse_req_t fuse, fuse_ino_t nodeid, size_t size, off_t offse
 
 	if (node && is_virtual(node))
 		virtual_read(request_begin(fs_of(fuse), fuse), node, fi, size, offset);
+	else if (node && fi->lock_owner && file_read_takes_newest(fi, offset))
+		show(fuse, GATE_ATTRS,
+		     (struct gated){.node = node,
+				    .fi = *fi,
+				    .size = size,
+				    .offset = offset,
+				    .then = run_read});
 	else if (node)
 		file_read(request_begin(fs_of(fuse), fuse), fi, size, offset);
 }
@@ -418,7 +505,7 @@ static void op_fsync(fuse_req_t fuse, fuse_ino_t nodeid, int datasync, struct fu
 	if (node && is_virtual(node))
 		refuse(fuse, EINVAL);
 	else if (node && has_quorum(fuse))
-		file_fsync(begin_on_inode(fuse, node), fi);
+		file_fsync(as_change(begin_on_inode(fuse, node)), fi);
 }
 
 static void op_release(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -456,6 +543,12 @@ static void op_fallocate(fuse_req_t fuse, fuse_ino_t nodeid, int mode, off_t off
 		file_fallocate(begin_on_inode(fuse, node), fi, mode, offset, size);
 }
 
+static void run_copy_range(struct gated *call)
+{
+	file_copy_range(call->request, &call->fi, call->offset, &call->to_fi, call->to_offset,
+			call->size);
+}
+
 static void op_copy_file_range(fuse_req_t fuse, fuse_ino_t nodeid, off_t offset,
 			       struct fuse_file_info *fi, fuse_ino_t to_nodeid, off_t to_offset,
 			       struct fuse_file_info *to_fi, size_t size, int flags)
@@ -465,10 +558,14 @@ static void op_copy_file_range(fuse_req_t fuse, fuse_ino_t nodeid, off_t offset,
 
 	if (!to)
 		return;
-	if (is_virtual(node))
+	if (is_virtual(node)) {
 		refuse(fuse, EINVAL);
-	else
-		file_copy_range(begin_on_inode(fuse, to), fi, offset, to_fi, to_offset, size);
+		return;
+	}
+	gate_pass(&(struct gated){begin_on_inode(fuse, to), node, .fi = *fi, .size = size,
+				  .offset = offset, .to_fi = *to_fi, .to_offset = to_offset,
+				  .then = run_copy_range},
+		  file_read_takes_newest(fi, offset) ? GATE_ATTRS : GATE_NOTHING);
 }
 
 static void op_poll(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi,

@@ -60,7 +60,7 @@ cmocka.h
 driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer body admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
-server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage past watching read proposal forward sync move removal relay learners establish intake role hold commit'
+server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage holders sides barrier past watching read proposal forward sync move removal relay learners establish intake role hold commit'
 
 # The consensus core's modules from the bottom up (replica/zab/zab_impl.h); none calls a later one.
 zab_parts='election_trace election_votes election_send formation candidacy election election_check
@@ -73,7 +73,7 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 # The mount's modules from the bottom up, each folder before its modules.
 fs_parts='
 core/
-	stored_name name attrs value zkfs_dir announced journal reply process znode_fresh znode
+	stored_name name attrs value zkfs_dir announced journal reply process fresh znode_fresh znode
 	node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
 	attr_store birth call credentials
@@ -81,7 +81,7 @@ core/
 	request pause caller_mounts confine znode_live
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
-	inject_move change_raise new_calls reach notifier prefetch turn inject change_one_shot
+	inject_move recall change_raise new_calls reach notifier prefetch turn inject change_one_shot
 	compare_names compare former moves change event_line inject_answer inject_follow readers
 file/
 	access commit_state draft content holder opener tether ttl view handle due commit fence
@@ -94,7 +94,7 @@ names/
 	gone attr audience dir edit_warn edit link link_guard link_copy namespace skip mv_copy subtree
 	rename_tree rename_kind rename rename_multi statfs virtual xattr
 ./
-	check messages program child chroot configured describe mountpoint ending failover herd
+	check messages program child chroot configured describe mountpoint ending failover gate herd
 	home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale
 	mount main ops
 '

@@ -36,8 +36,9 @@ test_expect_success '.ephemeral: the cache does not decide who owns a name' '
 	loses_while_cut_off .ephemeral leader
 '
 
-test_expect_success '.ephemeral: nor does a server without a quorum, but reading needs none' - <<\EOT
-	put a a/.ephemeral/mine &&
+test_expect_success '.ephemeral: nor does a server without a quorum, although it serves reads' - <<\EOT
+	mount_for_now lax nocto &&
+	put a lax/.ephemeral/lax &&
 	follower=$(cat "$(a_follower)/pid") &&
 	test_when_finished "kill -s CONT $follower" &&
 	zk run "$follower" <<-\EOF
@@ -45,8 +46,8 @@ test_expect_success '.ephemeral: nor does a server without a quorum, but reading
 	os.kill(int(args[0]), signal.SIGSTOP)
 	tasks = pathlib.Path("/proc", args[0], "task")
 	wait_for(10, lambda: all("(stopped)" in task.read_text() for task in tasks.glob("*/status")))
-	assert open("a/.ephemeral/mine").read() == "a\n"
-	opening = concurrent.futures.ThreadPoolExecutor().submit(open, "a/.ephemeral/mine", "a")
+	assert open("lax/.ephemeral/lax").read() == "a\n"
+	opening = concurrent.futures.ThreadPoolExecutor().submit(open, "lax/.ephemeral/lax", "a")
 	for _ in range(200):
 	    zk.exists("/")
 	assert not opening.done()

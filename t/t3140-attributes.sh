@@ -212,7 +212,7 @@ test_expect_success 'each entry of .zkfs is what its listing says, and can be re
 	    print(stat.filemode(status.st_mode)[0] + entry.name)
 	EOF
 	python3 walk.py m1/.zkfs >actual &&
-	printf '%s\n' dat -events llocal -locks -members dsince -status >expected &&
+	printf '%s\n' dat -events llocal -locks -members dsince dstale -status >expected &&
 	test_cmp expected actual
 EOT
 

@@ -66,7 +66,7 @@ EOT
 
 test_expect_success 'an edit begins whose first save is removed while the server stalls' - <<\EOT
 	new_file /undone auth::cdrwa &&
-	start_proxy stall && mount_zkfs stalled "authfile=$PWD/login,hard" "$(cat stall/addr)" &&
+	start_proxy stall && mount_zkfs stalled "authfile=$PWD/login,hard,nocto" "$(cat stall/addr)" &&
 	cat >undone.py <<-EOF &&
 	import signal, time
 	os.rename("stalled/undone", "stalled/undone~")

@@ -197,7 +197,7 @@ test_expect_success PRUNE 'what no server knows outlasts a walk: an empty file o
 EOT
 
 test_expect_success 'inodes keep their attributes in the kernel while there is enough memory' - <<\EOT
-	fresh_mount cache=128m,timeout=60 &&
+	fresh_mount cache=128m,timeout=60,nocto &&
 	make_tree /more 5 1000 &&
 	find m/large m/more -size 50c >names &&
 	xargs stat <names >/dev/null &&

@@ -20,7 +20,7 @@ serve () {
 
 # attach NAME [OPT]: mounts that server, and reads all files.
 attach () {
-	mount_zkfs "$1" "timeout=120${2:+,$2}" "$(cat "$way/addr")" &&
+	mount_zkfs "$1" "timeout=120,nocto${2:+,$2}" "$(cat "$way/addr")" &&
 	cat "$1"/tree/* >/dev/null
 }
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 test_description='a model of the mount: with rivals and lost frames, each change takes effect once or reports that it may not have'
-test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=1800}"
+test -z "${TEST_LONG-}" || : "${TEST_TIMEOUT:=7200}"
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 test_on_both_servers
@@ -30,8 +31,8 @@ test_expect_success 'every history of three mounts of one server keeps the promi
 	play "$seed" "$server_port"
 '
 
-test_expect_success 'so does every history with a login' '
-	(export MODEL_OPTIONS=auth=digest:tester:secret && play "$((seed + 2))" "$server_port") &&
+test_expect_success 'so does every history with a login and nocto' '
+	(export MODEL_OPTIONS=auth=digest:tester:secret,nocto && play "$((seed + 2))" "$server_port") &&
 	stop_server
 '
 

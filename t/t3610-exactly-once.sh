@@ -17,7 +17,7 @@ mount_by_relay () {
 	mkdir "relay-$relay_mount" &&
 	launch "relay-$relay_mount" "$PYTHON" -B "$srcdir/t/model/relay.py" "$relay_seed" 40 "$@" &&
 	wait_for 20 "grep 127.0.0.1 relay-$relay_mount/log" &&
-	mount_zkfs "$relay_mount" timeout=30 "$(cat "relay-$relay_mount/log")"
+	mount_zkfs "$relay_mount" timeout=30,nocto "$(cat "relay-$relay_mount/log")"
 }
 
 # append_lines MOUNT: the rounds, and more until there is a file "enough". MOUNT.sent lists them.

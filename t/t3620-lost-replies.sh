@@ -68,14 +68,15 @@ test_expect_success XATTR 'a lock whose reply was lost has the right fencing tok
 EOT
 
 # 5 is setData, and 14 is the multi with which zkfsd also checks the czxid.
-# The mount may read the file or its ACL before it, but nothing follows.
+# The mount may ask for a read lease (9), and read the file or its ACL before it. Only the question
+# about visible writes (4) follows, after the first write of a connection.
 test_expect_success 'without a loss, a write is one request and needs no barrier' '
 	cat m/f &&
 	tell_relay HUP opcodes &&
 	/bin/echo 2 >m/f &&
 	tell_relay HUP opcodes &&
 	if test "$TEST_SERVER" = apache; then opcode=5; else opcode=14; fi &&
-	test_grep "^opcodes\( [346]\)* $opcode$" "$relay/log"
+	test_grep "^opcodes\( [3469]\)* $opcode\( 4\)\?$" "$relay/log"
 '
 
 test_expect_success 'the owner proves that an ephemeral was created' '

@@ -158,9 +158,9 @@ test_expect_success 'a file that may not be read can still be written' - <<\EOT
 EOT
 
 test_expect_success 'a directory that may not be read can still be removed' '
-	mkdir plain/private &&
+	mount_for_now unaware nocto && mkdir unaware/private &&
 	cli setAcl /private world:anyone:cd &&
-	rmdir plain/private
+	rmdir unaware/private
 '
 
 test_expect_success 'the value of a directory is protected too' - <<\EOT

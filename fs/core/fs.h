@@ -8,6 +8,7 @@
 
 #include "fs/core/ahead.h"
 #include "fs/core/confine.h"
+#include "fs/core/fresh.h"
 #include "fs/core/identity.h"
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
@@ -38,13 +39,14 @@
  *
  * The way of `echo x > f`, for a file that is there:
  *
- *	LOOKUP     namespace.c     what znode.c knows of f, or asks the server
+ *	LOOKUP     gate.c          waits for a read lease, unless the mount has one
+ *	           namespace.c     what znode.c knows of f, or asks the server
  *	OPEN       open.c          whether f may be written to; a handle without a value
  *	WRITE      file.c          into the draft of the handle, in content.c
  *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
  *	           commit_send.c   by one setData, which src/client sends
  *	reply      commit_send.c   znode.c has the new Stat, change.c takes the event for our own,
- *	                           and close(2) returns
+ *	           fresh.c         and close(2) returns when no other mount can miss the write
  *	RELEASE    commit.c        nothing is left to do
  *
  * Rules that hold everywhere:
@@ -92,6 +94,7 @@ struct fs {
 	struct znode_cache znodes;
 	struct ahead ahead;
 	struct confinement confinement;
+	struct fresh fresh;
 	struct incidents incidents;
 	struct node_table nodes;
 	struct predecessors predecessors;
@@ -101,6 +104,8 @@ struct fs {
 	struct change *change;
 	struct inject *inject;
 	struct inval *inval;
+	struct recall *recall;
+	struct gate *gate;
 	struct virtual *virtual; /* state behind .zkfs/ */
 	struct past *past;       /* .zkfs/at, since and stale: fs/past/past.h */
 	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */

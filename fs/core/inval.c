@@ -180,12 +180,21 @@ static bool inval_attrs(struct fs *fs, uint64_t nodeid)
 	return !fs->inval || fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0) == 0;
 }
 
+/* The node stays in a list, so it is also invalidated again by its next change. */
+static void note_unsettled(struct fs *fs, struct node *node)
+{
+	list_remove(&node->cached_link);
+	list_append(&fs->nodes.unsettled, &node->cached_link);
+}
+
 void inval_inode(struct fs *fs, uint64_t nodeid)
 {
-	const struct node *node = node_find(fs, nodeid);
+	struct node *node = node_find(fs, nodeid);
 
-	if (!node || list_is_linked(&node->cached_link))
+	if (!node)
 		(void)inval_attrs(fs, nodeid);
+	else if (list_is_linked(&node->cached_link) && !inval_cached(fs, node))
+		note_unsettled(fs, node);
 }
 
 bool inval_cached(struct fs *fs, struct node *node)
@@ -201,6 +210,14 @@ bool inval_cached(struct fs *fs, struct node *node)
 void inval_all_inodes_soon(struct fs *fs)
 {
 	list_splice(&fs->nodes.outdated, &fs->nodes.cached);
+	list_splice(&fs->nodes.outdated, &fs->nodes.unsettled);
+}
+
+bool inval_settle(struct fs *fs)
+{
+	list_for_each_safe (&fs->nodes.unsettled, at)
+		(void)inval_cached(fs, list_item(at, struct node, cached_link)); /* or it stays */
+	return list_is_empty(&fs->nodes.unsettled);
 }
 
 bool inval_continue(struct fs *fs)
@@ -208,11 +225,10 @@ bool inval_continue(struct fs *fs)
 	struct list *at;
 
 	for (int i = 0; i < NODE_SLICE_COUNT && (at = list_first(&fs->nodes.outdated)); i++) {
-		/* A node that stays in a list is invalidated again by its next change. */
-		if (!inval_cached(fs, list_item(at, struct node, cached_link))) {
-			list_remove(at);
-			list_append(&fs->nodes.cached, at);
-		}
+		struct node *node = list_item(at, struct node, cached_link);
+
+		if (!inval_cached(fs, node))
+			note_unsettled(fs, node);
 	}
 	return !list_is_empty(&fs->nodes.outdated);
 }

@@ -36,6 +36,8 @@ void inval_all_inodes_soon(struct fs *fs);
 bool inval_continue(struct fs *fs);
 /* The same for one of them. False: the kernel has yet to take a reply with its attributes. */
 bool inval_cached(struct fs *fs, struct node *node);
+/* Repeat the invalidations that have failed for that reason. Return whether none is left. */
+bool inval_settle(struct fs *fs);
 /*
  * These two wait for locked pages, and run on the loop: call them only for an inode
  * that can have no READ in flight. inval_size makes the kernel's size at least that

@@ -8,6 +8,7 @@ fs_libfs_a_SOURCES += \
 	%D%/caller_mounts.c %D%/caller_mounts.h \
 	%D%/confine.c %D%/confine.h \
 	%D%/credentials.c %D%/credentials.h \
+	%D%/fresh.c %D%/fresh.h \
 	%D%/fs.h \
 	%D%/helper.c %D%/helper.h \
 	%D%/identity.c %D%/identity.h \

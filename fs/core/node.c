@@ -220,6 +220,7 @@ void node_detach(struct fs *fs, struct node *node)
 	ASSERT(!node_is_root(node));
 	if (fs->on_detaching)
 		fs->on_detaching(fs, node);
+	node->named_until_ms = fs->fresh.cached_until_ms;
 	detach(fs, node);
 }
 
@@ -275,6 +276,7 @@ void node_table_init(struct fs *fs)
 	list_init(&fs->nodes.abandoned);
 	list_init(&fs->nodes.cached);
 	list_init(&fs->nodes.outdated);
+	list_init(&fs->nodes.unsettled);
 	list_init(&fs->nodes.detached);
 	list_init(&fs->nodes.changed);
 	list_init(&fs->nodes.to_check);
@@ -672,7 +674,7 @@ double node_cache_timeout(const struct fs *fs, const struct node *node)
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->stale_until ||
 	    (node->file && node->file_ops->differs(node, &node->znode->stat)))
 		return 0;
-	return (double)znode_fresh_ms(fs, node->znode) / 1000;
+	return (double)fresh_limit_ms(fs, znode_fresh_ms(fs, node->znode)) / 1000;
 }
 
 double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat)
@@ -687,6 +689,8 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 	double timeout = is_new || node->is_being_set ? 0 : node_cache_timeout(fs, node);
 
 	node->is_being_set = false;
+	if (node->shown.has && node->shown.uid != shown.uid)
+		node->former_uid = node->shown.uid;
 	node->shown = shown;
 	node->shown_count++;
 	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;

@@ -123,9 +123,11 @@ struct node {
 	struct creator creator;
 	bool lacks_writes;         /* the ending mount has discarded some since the last commit */
 	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
+	msec_t named_until_ms;     /* detached: fresh.cached_until_ms of that moment */
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
-	struct list cached_link;   /* in node_table.cached or outdated */
+	struct list cached_link;   /* in node_table.cached, outdated or unsettled */
 	struct attrs shown;        /* the mode, owner and group that the kernel got last */
+	uid_t former_uid;          /* the owner before that, in case the kernel has discarded it */
 	bool is_being_set;         /* a SETATTR awaits its reply */
 	unsigned shown_count;      /* of the replies with attributes */
 	struct list detached_link; /* in node_table.detached */
@@ -179,6 +181,7 @@ struct node_table {
 	struct list abandoned; /* the directories whose last child has left */
 	struct list cached;    /* the nodes whose attributes the kernel may have cached */
 	struct list outdated;  /* those of them that inval_all_inodes_soon has yet to reach */
+	struct list unsettled; /* those of them whose first reply the kernel has yet to take */
 	struct list detached;  /* the live nodes that were detached since the last sync */
 	struct list changed;   /* the nodes whose type a reported change may have outdated */
 	struct list to_check;  /* those of them that a sync waits for */

@@ -48,6 +48,7 @@ static const char usage[] =
 	"  soft, hard             without a server: fail after timeout (default), or wait\n"
 	"  fg, bg                 wait for a server before mounting (default), or do not\n"
 	"  stale[=SECONDS]        keep serving reads while there is no quorum\n"
+	"  cto, nocto             reads show all finished writes (default), or may lag\n"
 	"  onexpire=recover|fail  after the session expires: open a new one (default),\n"
 	"                         or fail every operation\n"
 	"  jute.maxbuffer=BYTES   the limit for a request (default: zkfsd's, or 1048575)\n"
@@ -541,6 +542,8 @@ static const struct flag_option {
 	{"noinotify", offsetof(struct fs_options, inotify), false},
 	{"hard", offsetof(struct fs_options, hard), true},
 	{"soft", offsetof(struct fs_options, hard), false},
+	{"nocto", offsetof(struct fs_options, nocto), true},
+	{"cto", offsetof(struct fs_options, nocto), false},
 	{"bg", offsetof(struct fs_options, retries_in_background), true},
 	{"fg", offsetof(struct fs_options, retries_in_background), false},
 	{"public", offsetof(struct fs_options, is_public), true},

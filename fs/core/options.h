@@ -74,6 +74,7 @@ struct fs_options {
 	bool is_public;             /* an embedded replica accepts all local users */
 	char *history_retain;       /* of an embedded replica; NULL: its default */
 	int64_t stale_ms;           /* how long reads go on without a quorum; 0: they don't */
+	bool nocto;                 /* the cache answers without a lease: fs/core/fresh.h */
 	bool hard;                  /* wait for a server for as long as it takes */
 	bool fails_on_expire;       /* nothing works any more once the session has expired */
 	char **auths;               /* "scheme:credentials", NULL at the end */

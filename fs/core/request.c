@@ -165,6 +165,17 @@ static void set_deadline(struct request *request, uint64_t ms, int error)
 	(void)uv_timer_start(&deadline->timer, on_deadline, ms < left_ms ? ms : left_ms, 0);
 }
 
+static msec_t grace_ms(const struct request *request)
+{
+	if (!request->fs->session_live)
+		return 0;
+	if (request->patient_until_ms == 0)
+		return INTERRUPT_GRACE_MS;
+	if (signals_are_fatal(request->caller.thread))
+		return 0;
+	return msec_max(0, request->patient_until_ms - request->interrupted_ms);
+}
+
 static void on_interrupt(fuse_req_t fuse, void *data)
 {
 	struct request *request = data;
@@ -174,7 +185,7 @@ static void on_interrupt(fuse_req_t fuse, void *data)
 		return;
 	request->interrupted = true;
 	request->interrupted_ms = loop_now_ms(request->fs->loop);
-	set_deadline(request, request->fs->session_live ? INTERRUPT_GRACE_MS : 0, EINTR);
+	set_deadline(request, (uint64_t)grace_ms(request), EINTR);
 }
 
 struct request *request_begin(struct fs *fs, fuse_req_t fuse)
@@ -237,6 +248,7 @@ void request_awaits_change(struct request *request, const char *path)
 {
 	free(request->changing);
 	request->changing = path ? mem_strdup(path) : NULL;
+	request->awaits_readers |= path != NULL;
 }
 
 void request_hold(struct request *request)
@@ -321,10 +333,109 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
  * only where a reference or a handle would have gone with the answer.
  */
 
-void request_reply_error(struct request *request, int error)
+/* The answers with which a change can succeed. */
+struct success {
+	enum {
+		SUCCESS_EMPTY,
+		SUCCESS_ENTRY,
+		SUCCESS_CREATE,
+		SUCCESS_OPEN,
+		SUCCESS_ATTR,
+		SUCCESS_WRITE
+	} kind;
+	struct request *request;
+	fuse_req_t fuse;
+	struct fuse_entry_param entry;
+	struct fuse_file_info fi;
+	size_t size;
+};
+
+/*
+ * begin_answer for those. The kernel must not cache the attributes in a late answer, because the
+ * invalidations of that time could not reach them.
+ */
+static fuse_req_t begin_success(struct request *request, struct node *node)
 {
 	fuse_req_t fuse = begin_answer(request);
 
+	if (!fuse || !request->awaits_readers || !fresh_has_hidden_writes(request->fs))
+		return fuse;
+	request->is_late = true;
+	if (node)
+		node->is_being_set = true;
+	return fuse;
+}
+
+static int send_success(const struct success *success)
+{
+	switch (success->kind) {
+	case SUCCESS_ENTRY:
+		return fuse_reply_entry(success->fuse, &success->entry);
+	case SUCCESS_CREATE:
+		return fuse_reply_create(success->fuse, &success->entry, &success->fi);
+	case SUCCESS_OPEN:
+		return fuse_reply_open(success->fuse, &success->fi);
+	case SUCCESS_ATTR:
+		return fuse_reply_attr(success->fuse, &success->entry.attr,
+				       success->entry.attr_timeout);
+	case SUCCESS_WRITE:
+		return fuse_reply_write(success->fuse, success->size);
+	default:
+		return fuse_reply_err(success->fuse, 0);
+	}
+}
+
+/* The kernel waits for a request that it has passed on, so only the end of the mount fails this. */
+static void send_late(void *data)
+{
+	struct success *success = data;
+
+	(void)send_success(success);
+	success->request->is_late = false;
+	list_remove(&success->request->link);
+	end_answer(success->request);
+	request_drop(success->request);
+	free(success);
+}
+
+/* Return whether the kernel takes the answer. */
+static bool give_success(const struct success *success)
+{
+	struct request *request = success->request;
+
+	if (!request->is_late)
+		return send_success(success) == 0;
+	fuse_req_interrupt_func(success->fuse, NULL, NULL);
+	list_append(&request->fs->requests, &request->link);
+	request_hold(request);
+	fresh_when_visible(request->fs, send_late, mem_dup(success, sizeof(*success)));
+	return true;
+}
+
+static void end_success(struct request *request)
+{
+	if (!request->is_late)
+		end_answer(request);
+}
+
+static void reply_plainly(struct success success)
+{
+	success.fuse = begin_success(success.request, NULL);
+	if (!success.fuse)
+		return;
+	(void)give_success(&success);
+	end_success(success.request);
+}
+
+void request_reply_error(struct request *request, int error)
+{
+	fuse_req_t fuse;
+
+	if (!error) {
+		reply_plainly((struct success){SUCCESS_EMPTY, .request = request});
+		return;
+	}
+	fuse = begin_answer(request);
 	if (!fuse)
 		return;
 	if (error == ESTALE)
@@ -368,20 +479,28 @@ static void fill_entry(struct request *request, struct node *node,
 		loop_now_ms(request->fs->loop) + (msec_t)(ret_entry->entry_timeout * 1000);
 }
 
+static bool reply_with_entry(struct success *success, struct node *node)
+{
+	struct request *request = success->request;
+	struct fs *fs = request->fs;
+	bool taken;
+
+	success->fuse = begin_success(request, node);
+	if (!success->fuse) {
+		node_forget(fs, node, 0);
+		return false;
+	}
+	fill_entry(request, node, &success->entry);
+	take(fs, node);
+	taken = give_success(success);
+	untake(fs, node, taken);
+	end_success(request);
+	return taken;
+}
+
 void request_reply_entry(struct request *request, struct node *node)
 {
-	struct fs *fs = request->fs;
-	fuse_req_t fuse = begin_answer(request);
-	struct fuse_entry_param entry;
-
-	if (!fuse) {
-		node_forget(fs, node, 0);
-		return;
-	}
-	fill_entry(request, node, &entry);
-	take(fs, node);
-	untake(fs, node, fuse_reply_entry(fuse, &entry) == 0);
-	end_answer(request);
+	(void)reply_with_entry(&(struct success){SUCCESS_ENTRY, .request = request}, node);
 }
 
 void request_take_entry(struct request *request, struct node *node,
@@ -405,52 +524,36 @@ void request_reply_entries(struct request *request, struct bytes data, struct no
 
 bool request_reply_create(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
-	struct fs *fs = request->fs;
-	fuse_req_t fuse = begin_answer(request);
-	struct fuse_entry_param entry;
-	bool taken;
-
-	if (!fuse) {
-		node_forget(fs, node, 0);
-		return false;
-	}
-	fill_entry(request, node, &entry);
-	take(fs, node);
-	taken = fuse_reply_create(fuse, &entry, fi) == 0;
-	untake(fs, node, taken);
-	end_answer(request);
-	return taken;
+	return reply_with_entry(&(struct success){SUCCESS_CREATE, .request = request, .fi = *fi},
+				node);
 }
 
 bool request_reply_open(struct request *request, struct fuse_file_info *fi)
 {
-	fuse_req_t fuse = begin_answer(request);
+	struct success success = {SUCCESS_OPEN, request, begin_success(request, NULL), .fi = *fi};
 	bool taken;
 
-	if (!fuse)
+	if (!success.fuse)
 		return false;
-	taken = fuse_reply_open(fuse, fi) == 0;
-	end_answer(request);
+	taken = give_success(&success);
+	end_success(request);
 	return taken;
 }
 
 void request_reply_attr(struct request *request, struct node *node)
 {
-	fuse_req_t fuse = begin_answer(request);
-	struct stat stat;
-	double timeout;
+	struct success success = {SUCCESS_ATTR, request, .fuse = begin_success(request, node)};
+	struct stat *stat = &success.entry.attr;
 
-	if (!fuse)
+	if (!success.fuse)
 		return;
-	node_stat(request->fs, node, &request->caller, &stat);
-	if (request->moved_ino) {
-		stat.st_ino = request->moved_ino;
-		timeout = 0; /* changes of the znode invalidate another inode */
-	} else {
-		timeout = node_note_shown(request->fs, node, &stat);
-	}
-	(void)fuse_reply_attr(fuse, &stat, timeout);
-	end_answer(request);
+	node_stat(request->fs, node, &request->caller, stat);
+	if (request->moved_ino)
+		stat->st_ino = request->moved_ino; /* uncached: changes invalidate another inode */
+	else
+		success.entry.attr_timeout = node_note_shown(request->fs, node, stat);
+	(void)give_success(&success);
+	end_success(request);
 }
 
 bool request_reply_own_entry(struct request *request, const struct fuse_entry_param *entry)
@@ -477,12 +580,7 @@ void request_reply_own_attr(struct request *request, const struct stat *stat, do
 
 void request_reply_write(struct request *request, size_t size)
 {
-	fuse_req_t fuse = begin_answer(request);
-
-	if (!fuse)
-		return;
-	(void)fuse_reply_write(fuse, size);
-	end_answer(request);
+	reply_plainly((struct success){SUCCESS_WRITE, .request = request, .size = size});
 }
 
 void request_reply_data(struct request *request, const void *data, size_t size)

@@ -25,6 +25,9 @@
  *   request_locks_dir    lookup, readdir, create, mknod, mkdir, link, unlink, rmdir, rename
  *   request_locks_inode  write, fsync, setattr, fallocate, link
  *
+ * The success of a change reaches the kernel only when no other mount can miss it
+ * (fs/core/fresh.h). The handler does not notice that, and no signal ends that wait.
+ *
  * Life cycle: request_begin, any number of request_submit (each keeps it alive
  * until its continuation has returned), one request_reply_*; it is freed when
  * it is answered and nothing is in flight for it.
@@ -32,7 +35,7 @@
 struct request;
 
 struct request {
-	struct list link; /* in fs->requests while unanswered */
+	struct list link; /* in fs->requests while unanswered or late */
 	struct fs *fs;
 	fuse_req_t fuse;
 	struct viewer caller;
@@ -41,11 +44,14 @@ struct request {
 	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
 	bool renames_between_dirs;
 	bool answered;
-	bool withdrawn; /* answered because the caller stopped waiting */
-	char *changing; /* the path of the change that is under way, or NULL */
+	bool awaits_readers; /* Its success waits until no lease hides the mount's writes. */
+	bool is_late;        /* It is answered, but the kernel has not got that answer yet. */
+	bool withdrawn;      /* answered because the caller stopped waiting */
+	char *changing;      /* the path of the change that is under way, or NULL */
 	unsigned in_flight;
 	bool interrupted; /* by a signal: the wait ends soon */
 	msec_t interrupted_ms;
+	msec_t patient_until_ms;   /* at fs/gate.h: a handled signal waits until then; or 0 */
 	struct deadline *deadline; /* the latest end of the wait, or NULL */
 	msec_t begun_ms;
 	struct trace *trace; /* or NULL */
@@ -69,7 +75,10 @@ void request_wait_at_most(struct request *request, uint64_t ms);
 /* No request waits beyond fs->wait_max_ms. Whether this one has reached that limit. */
 bool request_is_overdue(const struct request *request);
 
-/* The answer now depends on a change of that znode; NULL: no longer. request_submit calls this. */
+/*
+ * The answer now depends on a change of that znode; NULL: no longer. request_submit calls this, and
+ * it sets awaits_readers.
+ */
 void request_awaits_change(struct request *request, const char *path);
 
 /* Keep the request while something other than request_submit will come back to it. */
@@ -112,7 +121,7 @@ void request_reply_offset(struct request *request, off_t offset);
 void request_reply_lock(struct request *request, const struct flock *lock);
 void request_reply_ioctl(struct request *request, const void *output, size_t size);
 
-/* Answer every waiting caller with error: the mount is ending. */
+/* Answer every waiting caller with error: the mount is ending. Call fresh_release first. */
 void request_fail_all(struct fs *fs, int error);
 
 #endif

@@ -9,6 +9,7 @@
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
+#include "fs/events/recall.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -32,6 +33,7 @@ void change_retype(struct fs *fs, struct node *node)
 	inject_deleted(fs, dir, path, node, node_is_dir(node));
 	node_detach(fs, node);
 	inject_created(fs, dir, path);
+	recall_note_retyped(fs);
 	/* The next stat gets ESTALE, and the kernel looks the name up again. */
 	inval_inode(fs, node->nodeid);
 	node_drop(fs, node);
@@ -43,6 +45,7 @@ static void take_created(struct fs *fs, struct bytes path)
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
+	recall_note_created(fs, path, change_is_of_value);
 	compare_created(fs->change->compare, path);
 	change_drop_forgotten(fs, path);
 	if (change_is_forgotten_file(fs, zk_path_parent(path)))
@@ -98,6 +101,8 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bo
 	}
 	if (node) {
 		inval_inode(fs, node->nodeid);
+		if (node_is_live(node))
+			recall_note_deleted(fs, node);
 		detach_with_parts(fs, node);
 		node_drop(fs, node);
 	}
@@ -231,6 +236,7 @@ void change_raise_value(struct fs *fs, struct bytes path)
 		if (!never_had_data(fs, node))
 			take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
 		inval_inode(fs, node->nodeid);
+		recall_note_value(fs, node, change_is_of_value);
 		return;
 	}
 	if (node) {

@@ -505,6 +505,7 @@ void compare_interrupted(struct compare *compare)
 void compare_from(struct compare *compare, zxid_t zxid)
 {
 	compare->seen_zxid = zxid;
+	compare->seen_ms = loop_now_ms(compare->fs->loop);
 	compare->told_zxid = compare->event_zxid = compare->witness_zxid = 0;
 }
 

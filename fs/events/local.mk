@@ -26,4 +26,5 @@ fs_libfs_a_SOURCES += \
 	%D%/prefetch.c %D%/prefetch.h \
 	%D%/reach.c %D%/reach.h \
 	%D%/readers.c %D%/readers.h \
+	%D%/recall.c %D%/recall.h \
 	%D%/turn.c %D%/turn.h

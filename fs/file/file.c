@@ -201,6 +201,14 @@ static void run_read(struct operation *operation, int error)
 	operation_free(operation);
 }
 
+bool file_read_takes_newest(const struct fuse_file_info *fi, off_t offset)
+{
+	struct handle *handle = handle_of(fi);
+
+	return !may_be_lost(handle) && can_refresh(handle) &&
+	       content_wants_newest(&handle->content, (size_t)offset);
+}
+
 void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset)
 {
 	struct handle *handle = handle_of(fi);
@@ -268,6 +276,7 @@ static void note_edit(struct handle *handle, const struct viewer *caller, int er
 		list_remove(&handle->link);
 		list_prepend(&handle->file->handles, &handle->link);
 		handle->written_ms = msec_wall();
+		handle->was_edited = true;
 		handle->may_be_closed = false;
 		due_cancel(handle->file->node, ATTRS_MTIME);
 		due_clear_setuid(handle, caller);
@@ -461,6 +470,8 @@ void file_flush(struct request *request, struct fuse_file_info *fi)
 	struct handle *handle = handle_of(fi);
 
 	note_owner(handle, fi);
+	/* A timer may just have committed its bytes. */
+	request->awaits_readers |= handle->was_edited;
 	if (handle->is_discarded) {
 		request_reply_error(request, EIO);
 	} else if (handle->name == HANDLE_HIDDEN && handle->origin != HANDLE_CREATES) {

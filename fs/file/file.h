@@ -78,6 +78,8 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 		 struct bytes path, const struct create_mode *mode, struct birth *birth,
 		 struct fuse_file_info *fi);
 void file_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset);
+/* Return whether that read may go on to a newer version of the file. */
+bool file_read_takes_newest(const struct fuse_file_info *fi, off_t offset);
 /* In pages.c. False: the handle reads what is not committed, as file_read gives it. */
 bool file_read_pages(struct request *request, struct handle *handle, size_t size, size_t offset);
 void file_write(struct request *request, struct fuse_file_info *fi, const void *data, size_t size,

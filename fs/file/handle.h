@@ -149,6 +149,7 @@ struct handle {
 	size_t accounted;     /* its part of files->dirty_size */
 	zxid_t moved_mzxid;   /* of the copy of its base that an own rename has made; or 0 */
 	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
+	bool was_edited;      /* at any time */
 	msec_t written_ms;    /* the wall clock at the last write, or at open */
 	msec_t read_ms;       /* loop time of open(2), or of the last read */
 	msec_t dirty_ms;      /* loop time of the first write that no commit has taken; 0: none */

@@ -100,7 +100,7 @@ static void submit(struct contender *contender, struct zk_request *request,
 	uint64_t id;
 	int error;
 
-	request->session_bound = true;
+	request->session_bound = request->skips_barrier = true;
 	contender->is_asking = true;
 	error = client_submit(contender->fs->client, request, on_reply, contender, &id);
 	if (!error)

@@ -323,8 +323,11 @@ static void release(struct lock *lock, struct request *request, const struct fus
 	*releasing = (struct releasing){.lock = lock, .request = request};
 	if (flush)
 		releasing->flush = *flush;
-	if (request)
+	if (request) {
 		request_hold(request);
+		/* The lock is free before that wait. */
+		request->awaits_readers = handle_is_uncommitted(lock->handle);
+	}
 	lock->state = LOCK_RELEASING;
 	lock->handle->lock_count--;
 	join_wait(join);

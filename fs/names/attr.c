@@ -103,9 +103,9 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct query *query = data;
 	struct node *node = query->node;
-	bool is_gone =
-		code == ZK_NONODE || (!error && (!is_same_znode(node, znode) ||
-						 !has_same_type(query->request->fs, node, znode)));
+	bool is_gone = code == ZK_NONODE || node->is_former ||
+		       (!error && (!is_same_znode(node, znode) ||
+				   !has_same_type(query->request->fs, node, znode)));
 
 	if (is_gone && !node_is_root(node))
 		gone_getattr(query->request, node);
@@ -362,7 +362,8 @@ static void change_attrs(struct request *request, struct node *node, const struc
 		node->creator.is_successor = false;
 	}
 	/* The kernel has checked the last owner that it got, even if that was invalidated. */
-	if (request->caller.user == node->shown.uid && !(node->due.has & ATTRS_UID))
+	if ((request->caller.user == node->shown.uid || request->caller.user == node->former_uid) &&
+	    !(node->due.has & ATTRS_UID))
 		query->change.owner = request->caller.user;
 	file_before_change(request->fs, &request->caller, node, store_after_commit, query);
 }

@@ -181,18 +181,38 @@ static bool may_be_retry(const struct request *request)
 				       request->begun_ms - THREAD_DELAY_MS);
 }
 
+static bool may_have_name(const struct node *node)
+{
+	return !node->is_unlinked && fresh_now_ms() < node->named_until_ms;
+}
+
+/*
+ * A second ESTALE would reach the program, so a retry only learns whether the name exists. But with
+ * one-shot watches, a replacement can be found after a new call has passed the directory.
+ */
+static void stat_open_file(struct request *request, struct node *node)
+{
+	if (may_be_retry(request) && !request->fs->znodes.one_shot)
+		probe_begin(&(struct probe){.request = request, .node = node, .call = CALL_STAT},
+			    on_replacement);
+	else
+		ask_for_retry(request, node, WEIGHT_TRY);
+}
+
 void gone_getattr(struct request *request, struct node *node)
 {
 	enum system_call call;
 
-	if (is_held(request, node) || is_open_file(node)) {
+	if (is_held(request, node) || (is_open_file(node) && !may_have_name(node))) {
 		request_reply_attr(request, node);
 		return;
 	}
 	if (!find_call(request, node, gone_getattr, &call))
 		return;
-	if (call == CALL_ONCE)
+	if (call == CALL_ONCE || (is_open_file(node) && call != CALL_STAT))
 		request_reply_attr(request, node);
+	else if (is_open_file(node))
+		stat_open_file(request, node);
 	else if (node->kind == NODE_FILE && !node->is_misplaced)
 		stat_closed_file(request, node, call);
 	else if (node->kind == NODE_DIR && may_be_retry(request))

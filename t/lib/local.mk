@@ -27,6 +27,8 @@ EXTRA_DIST += \
 	%D%/ensemble.sh \
 	%D%/failover.py \
 	%D%/failure.sh \
+	%D%/fresh.py \
+	%D%/fresh.sh \
 	%D%/greedy.py \
 	%D%/history-model.py \
 	%D%/holders.py \
@@ -66,6 +68,7 @@ EXTRA_DIST += \
 	%D%/same-answers.py \
 	%D%/session.py \
 	%D%/sim.sh \
+	%D%/slow-link.py \
 	%D%/status.py \
 	%D%/status.sh \
 	%D%/stored.py %D%/stored.sh \

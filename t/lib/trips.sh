@@ -2,9 +2,10 @@
 # Counts the serial round trips that a command costs a mount. The count uses no clock (t/lib/trips.py).
 
 # mount_counted NAME [OPT[,OPT...] [CHROOT]]: mounts the server at NAME, through a counting proxy.
+# It takes no read leases, because their renewals would make the counts depend on the clock.
 mount_counted () {
 	start_counter "$1" &&
-	mount_zkfs "$1" "${2-}" "$counter_addr${3-}"
+	mount_zkfs "$1" "nocto${2:+,$2}" "$counter_addr${3-}"
 }
 
 # start_counter NAME: starts the proxy for the mount NAME, unless it runs, and sets counter_addr.

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 DIFFERENCES = {
-    "delay": "A mount sees the changes of other clients in order, but after a short delay",
+    "delay": "The writes of other clients show within a second",
     "uncommitted": "Until the commit, only the writer and its descendants of the same user can "
                    "read the new data",
     "one version": "An open file shows one version of the value. It moves to the newest version "
@@ -35,8 +35,7 @@ DIFFERENCES = {
     "replaced twice": "A call by path gets ESTALE only if the path is replaced, or closed to "
                       "the caller, twice during that call.",
     "missing root": "operations fail with ENOENT until it exists again",
-    "stays a directory": "Once a mount has shown a znode as a directory, it stays one until it is "
-                         "removed.",
+    "stays a directory": "A directory stays one until it is removed",
     "retyped file": "A descriptor of a file that becomes a directory goes on using the znode's "
                     "data",
     "data of a directory": "The file .data is listed if it is not empty",
@@ -51,9 +50,9 @@ DIFFERENCES = {
               "were open fail with EIO",
     "stale reads": "anything that is not cached fails with ETIMEDOUT",
     "stale modes": "The cache does not notice ACL changes.",
-    "stale changes": "changes, new locks, fsync and sync DIR fail at once with EROFS",
+    "stale changes": "changes, new locks and fsync fail at once with EROFS",
     "unreported ACL": "No events are raised for ACL changes",
-    "link by setACL": "a path through it fails with ENOTDIR until the link itself is accessed",
+    "link by setACL": "a name that was removed or has changed its type can give ENOTDIR",
     "kept attributes": "A mount that has a private file or directory in its cache keeps its mode "
                        "and owner",
     "hard links": "Without the option, link fails with EPERM",

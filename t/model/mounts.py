@@ -25,6 +25,7 @@ class Mount:
         self.outage = None      # "cut", "silence" or "expire"
         self.trees = []         # all states since the last that it is known to show
         self.is_behind = False  # others have changed something since then
+        self.needs_sync = False     # and one of those changes did not wait for it
         self.unreported = set()     # paths with changes that no watch reports
 
         self.point.mkdir(exist_ok=True)

@@ -9,7 +9,7 @@ SUPER_LOGIN = "super:secret"
 # The keys of servers.KINDS, repeated by weight.
 SERVERS = ["zkfsd"] * 5 + ["ensemble", "nodes", "embedded", "apache", "apache"]
 # The probability that a mount has the option.
-OPTIONS = {"stale": 0.25, "hard": 0.3, "watch=nodes": 0.35, "cache=64k": 0.35}
+OPTIONS = {"stale": 0.25, "hard": 0.3, "watch=nodes": 0.35, "cache=64k": 0.35, "nocto": 0.15}
 
 
 class MountSetup(NamedTuple):

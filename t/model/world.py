@@ -107,13 +107,16 @@ class World:
                 mount.wait()
             mount.outage = None
 
-    def sync(self, mount):
-        self.reconnect(mount)
-        mount.inspector.must("sync_top")
+    def note_current(self, mount):
         for path in self.tree:
             if self.tree[parent_of(path)].mode & S_ISVTX and allow("owner in the kernel"):
                 mount.inspector.call("stat", mount.prefix + path)
-        mount.trees, mount.is_behind = [self.tree], False
+        mount.trees, mount.is_behind, mount.needs_sync = [self.tree], False, False
+
+    def sync(self, mount):
+        self.reconnect(mount)
+        mount.inspector.must("sync_top")
+        self.note_current(mount)
         if mount.has_mirror:
             for path in sorted(mount.unreported):
                 mount.inspector.must("scan_mirror", mount.prefix + path)
@@ -122,8 +125,10 @@ class World:
     def catch_up(self, mount):
         """Afterwards the mount must behave as the local file system does."""
         self.reconnect(mount)
-        if mount.is_behind and allow("delay"):
+        if mount.needs_sync and allow("delay"):
             self.sync(mount)
+        elif mount.is_behind:
+            self.note_current(mount)
 
     def converge(self, mount):
         """Waits until events alone have brought the mount up to date."""
@@ -133,6 +138,12 @@ class World:
         eventually(lambda: judges.tree_objection(self, mount), "a mount converges without sync")
 
     # ---- changes
+
+    def waits_for(self, author, mount):
+        """Whether the mount must show a change of that author as soon as the call has returned."""
+        return bool(author and not self.servers.kind.is_apache
+                    and "nocto" not in [*author.options, *mount.options]
+                    and not (mount.outage and "stale" in mount.options))
 
     def note_change(self, author=None, is_rename=False, **details):
         """The local file system may have changed, for that mount or for another client.
@@ -145,6 +156,7 @@ class World:
         for mount in self.mounts:
             mount.trees.append(self.tree)
             mount.is_behind |= mount is not author
+            mount.needs_sync |= mount is not author and not self.waits_for(author, mount)
         for held in self.held.values():
             if held.path is not None and not held.fate:
                 self.follow(held, author, is_rename)

@@ -23,7 +23,7 @@ unit_tests += \
 %D%/%: LDADD = $(zkfs_LDADD) $(CMOCKA_LIBS)
 
 # These tests replace modules of the product with fakes.
-fake_mount = %D%/fake-mount.c %D%/fake-mount.h %D%/fake-znodes.c %D%/fake-znodes.h
+fake_mount = %D%/fake-fresh.c %D%/fake-mount.c %D%/fake-mount.h %D%/fake-znodes.c %D%/fake-znodes.h
 t_unit_fs_test_fs_change_SOURCES = %D%/test-fs-change.c $(fake_mount)
 t_unit_fs_test_fs_rename_SOURCES = %D%/test-fs-rename.c $(fake_mount)
 
@@ -32,4 +32,6 @@ t_unit_fs_test_fs_commit_SOURCES = %D%/test-fs-commit.c $(commit_fixture)
 t_unit_fs_test_fs_commit_failures_SOURCES = %D%/test-fs-commit-failures.c $(commit_fixture)
 t_unit_fs_test_fs_commit_names_SOURCES = %D%/test-fs-commit-names.c $(commit_fixture)
 
-t_unit_fs_test_fs_znode_SOURCES = %D%/test-fs-znode.c %D%/znode-fixture.c %D%/znode-fixture.h
+t_unit_fs_test_fs_inject_SOURCES = %D%/test-fs-inject.c %D%/fake-fresh.c
+t_unit_fs_test_fs_node_SOURCES = %D%/test-fs-node.c %D%/fake-fresh.c
+t_unit_fs_test_fs_znode_SOURCES = %D%/test-fs-znode.c %D%/fake-fresh.c %D%/znode-fixture.c %D%/znode-fixture.h
