@@ -74,10 +74,10 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 fs_parts='
 core/
 	stored_name name attrs value zkfs_dir announced journal reply process fresh znode_fresh znode
-	node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
+	retry node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
 	attr_store birth call credentials
-	node_bare node_age place node_znode operands options predecessor retry signals trace
+	node_bare node_age place node_znode operands options predecessor signals trace
 	request pause caller_mounts confine znode_live
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten

@@ -107,7 +107,8 @@ EOT
 
 test_expect_success 'open and stat of a file that others replace all the time: always one of them' - <<\EOT
 	echo value >m1/replaced &&
-	wait_for 5 'test -e m2/replaced' &&
+	mount_for_now m3 watch=nodes &&
+	wait_for 5 'test -e m2/replaced && test -e m3/replaced' &&
 	timeout 60 "$PYTHON" - "$server_addr" <<-\EOF
 	import multiprocessing, os, sys, time
 	from kazoo.client import KazooClient
@@ -133,9 +134,9 @@ test_expect_success 'open and stat of a file that others replace all the time: a
 	        assert os.stat(mount + "/replaced").st_size == 6
 	for replace, places in (replace_by_mv, ["m1", "m2"]), (replace_by_multi, sys.argv[1:] * 2):
 	    end = time.monotonic() + 2
-	    with multiprocessing.Pool(10) as pool:
+	    with multiprocessing.Pool(14) as pool:
 	        writers = pool.map_async(replace, places, 1)
-	        pool.map(read, ["m1", "m2"] * 4, 1)
+	        pool.map(read, ["m1", "m2", "m3"] * 4, 1)
 	        writers.get()
 	EOF
 EOT

@@ -672,7 +672,8 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->stale_until ||
-	    (node->file && node->file_ops->differs(node, &node->znode->stat)))
+	    (node->file && node->file_ops->differs(node, &node->znode->stat)) ||
+	    retry_forbids_caching(&fs->retries, node->nodeid, loop_now_ms(fs->loop)))
 		return 0;
 	return (double)fresh_limit_ms(fs, znode_fresh_ms(fs, node->znode)) / 1000;
 }

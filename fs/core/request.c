@@ -500,6 +500,8 @@ static bool reply_with_entry(struct success *success, struct node *node)
 
 void request_reply_entry(struct request *request, struct node *node)
 {
+	if (!node_is_dir(node))
+		retry_note_entry(&request->fs->retries, request->caller.thread, node->nodeid);
 	(void)reply_with_entry(&(struct success){SUCCESS_ENTRY, .request = request}, node);
 }
 
@@ -547,6 +549,8 @@ void request_reply_attr(struct request *request, struct node *node)
 
 	if (!success.fuse)
 		return;
+	if (!node_is_dir(node))
+		retry_note_attr(&request->fs->retries, request->caller.thread);
 	node_stat(request->fs, node, &request->caller, stat);
 	if (request->moved_ino)
 		stat->st_ino = request->moved_ino; /* uncached: changes invalidate another inode */

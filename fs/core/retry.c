@@ -30,8 +30,11 @@ void retry_begin(struct retries *retries, pid_t thread, enum retry retry, const 
 	retry_end(retries, thread);
 	if (retries->count == RETRY_COUNT_MAX)
 		drop(retries, &retries->notes[0]);
-	retries->notes[retries->count++] =
-		(struct retry_note){thread, retry, hash_of(gone), gone ? gone->nodeid : 0, now_ms};
+	retries->notes[retries->count++] = (struct retry_note){.thread = thread,
+							       .retry = retry,
+							       .path_hash = hash_of(gone),
+							       .nodeid = gone ? gone->nodeid : 0,
+							       .begun_ms = now_ms};
 }
 
 void retry_note_found(struct retries *retries, pid_t thread)
@@ -57,6 +60,8 @@ enum retry retry_at(struct retries *retries, pid_t thread, const struct node *no
 	enum retry retry = retry_of(retries, thread, now_ms);
 	const struct retry_note *note = find(retries, thread);
 
+	if (retry == RETRY_OF_STAT)
+		return RETRY_NONE;
 	if (!note || !node)
 		return retry;
 	if (note->path_hash != hash_of(node))
@@ -70,6 +75,39 @@ void retry_end(struct retries *retries, pid_t thread)
 
 	if (note)
 		drop(retries, note);
+}
+
+void retry_note_entry(struct retries *retries, pid_t thread, uint64_t nodeid)
+{
+	struct retry_note *note = find(retries, thread);
+
+	if (note && note->retry == RETRY_OF_STAT)
+		note->found_nodeid = nodeid;
+}
+
+void retry_note_attr(struct retries *retries, pid_t thread)
+{
+	struct retry_note *note = find(retries, thread);
+
+	if (note && note->retry == RETRY_OF_STAT)
+		drop(retries, note);
+}
+
+bool retry_has_entry(struct retries *retries, pid_t thread, uint64_t nodeid, msec_t now_ms)
+{
+	return retry_of(retries, thread, now_ms) == RETRY_OF_STAT &&
+	       find(retries, thread)->found_nodeid == nodeid;
+}
+
+bool retry_forbids_caching(const struct retries *retries, uint64_t nodeid, msec_t now_ms)
+{
+	for (size_t i = 0; i < retries->count; i++) {
+		const struct retry_note *note = &retries->notes[i];
+
+		if (note->found_nodeid == nodeid && now_ms - note->begun_ms <= RETRY_MS_MAX)
+			return true;
+	}
+	return false;
 }
 
 void retry_note_refusal(struct retries *retries, pid_t thread, uint64_t nodeid, msec_t now_ms)

@@ -111,15 +111,26 @@ void gone_refuse_lookup(struct request *request, struct node *dir)
 
 /* ---- the attributes of a file that nobody has open ---- */
 
-static enum retry retry_of_caller(const struct request *request)
+static enum retry retry_of_caller(const struct request *request, const struct node *node)
 {
-	return retry_of(&request->fs->retries, request->caller.thread, now_ms(request));
+	return retry_at(&request->fs->retries, request->caller.thread, node, now_ms(request));
+}
+
+static void note_retry(const struct request *request, const struct node *node,
+		       enum system_call call)
+{
+	enum retry retry = RETRY_PERHAPS;
+
+	if (call == CALL_STAT)
+		retry = RETRY_OF_STAT;
+	else if (call == CALL_CREATE)
+		retry = RETRY_OF_OPEN;
+	retry_begin(&request->fs->retries, request->caller.thread, retry, node, now_ms(request));
 }
 
 static void retry_getattr(struct request *request, const struct node *node, enum system_call call)
 {
-	retry_begin(&request->fs->retries, request->caller.thread,
-		    call == CALL_CREATE ? RETRY_OF_OPEN : RETRY_PERHAPS, node, now_ms(request));
+	note_retry(request, node, call);
 	request_reply_error(request, ESTALE);
 }
 
@@ -128,8 +139,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	struct probe *probe = data;
 	struct request *request = probe->request;
 	struct fs *fs = request->fs;
-	enum retry retry =
-		retry_at(&fs->retries, request->caller.thread, probe->node, now_ms(request));
+	enum retry retry = retry_of_caller(request, probe->node);
 
 	/* The kernel's retry is used up, and the OPEN that follows can do without the file. */
 	if (code == ZK_NONODE && probe->call != CALL_STAT && retry == RETRY_FOUND) {
@@ -143,7 +153,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	if (code == ZK_OK &&
 	    (znode_is_shown_as_dir(fs, znode) || probe->node->is_link != node_shows_link(znode)))
 		error = ESTALE;
-	if (error == ESTALE && probe->call == CALL_CREATE) {
+	if (error == ESTALE && (probe->call == CALL_CREATE || probe->call == CALL_STAT)) {
 		retry_getattr(request, probe->node, probe->call);
 	} else if (error) {
 		retry_end(&fs->retries, request->caller.thread);
@@ -159,7 +169,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 /* A retry is shown the file that has the name now. */
 static void stat_closed_file(struct request *request, struct node *node, enum system_call call)
 {
-	if (node->is_former || retry_of_caller(request) != RETRY_NONE) {
+	if (node->is_former || retry_of_caller(request, node) != RETRY_NONE) {
 		probe_begin(&(struct probe){.request = request, .node = node, .call = call},
 			    on_replacement);
 		return;
@@ -186,15 +196,19 @@ static bool may_have_name(const struct node *node)
 	return !node->is_unlinked && fresh_now_ms() < node->named_until_ms;
 }
 
-/*
- * A second ESTALE would reach the program, so a retry only learns whether the name exists. But with
- * one-shot watches, a replacement can be found after a new call has passed the directory.
- */
-static void stat_open_file(struct request *request, struct node *node)
+/* The file had its name during this call, and a second ESTALE would reach the program. */
+static bool was_just_found(const struct request *request, const struct node *node)
 {
-	if (may_be_retry(request) && !request->fs->znodes.one_shot)
-		probe_begin(&(struct probe){.request = request, .node = node, .call = CALL_STAT},
-			    on_replacement);
+	return retry_has_entry(&request->fs->retries, request->caller.thread, node->nodeid,
+			       now_ms(request));
+}
+
+static void refuse_getattr(struct request *request, struct node *node, enum system_call call)
+{
+	if (call == CALL_STAT)
+		note_retry(request, node, call);
+	if (node->kind == NODE_DIR && may_be_retry(request))
+		refuse(request, node, WEIGHT_TRY);
 	else
 		ask_for_retry(request, node, WEIGHT_TRY);
 }
@@ -203,7 +217,8 @@ void gone_getattr(struct request *request, struct node *node)
 {
 	enum system_call call;
 
-	if (is_held(request, node) || (is_open_file(node) && !may_have_name(node))) {
+	if (is_held(request, node) || was_just_found(request, node) ||
+	    (is_open_file(node) && !may_have_name(node))) {
 		request_reply_attr(request, node);
 		return;
 	}
@@ -211,12 +226,8 @@ void gone_getattr(struct request *request, struct node *node)
 		return;
 	if (call == CALL_ONCE || (is_open_file(node) && call != CALL_STAT))
 		request_reply_attr(request, node);
-	else if (is_open_file(node))
-		stat_open_file(request, node);
-	else if (node->kind == NODE_FILE && !node->is_misplaced)
+	else if (!is_open_file(node) && node->kind == NODE_FILE && !node->is_misplaced)
 		stat_closed_file(request, node, call);
-	else if (node->kind == NODE_DIR && may_be_retry(request))
-		refuse(request, node, WEIGHT_TRY);
 	else
-		ask_for_retry(request, node, WEIGHT_TRY);
+		refuse_getattr(request, node, call);
 }

@@ -143,11 +143,13 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
 }
 
-/* With O_CREAT the retry goes on, and a second lookup may find a new file. */
+/* The retry of a stat or with O_CREAT goes on, because a second lookup may find a new file. */
 static void note_missing(struct fs *fs, pid_t thread)
 {
-	if (retry_of(&fs->retries, thread, loop_now_ms(fs->loop)) < RETRY_OF_OPEN ||
-	    call_of_thread(thread) != CALL_CREATE)
+	enum retry retry = retry_of(&fs->retries, thread, loop_now_ms(fs->loop));
+
+	if (retry == RETRY_PERHAPS ||
+	    (retry >= RETRY_OF_OPEN && call_of_thread(thread) != CALL_CREATE))
 		retry_end(&fs->retries, thread);
 }
 

@@ -80,6 +80,7 @@ static void set_open(struct node *node, bool is_open)
 /* ---- */
 
 static struct fs_options options = {.uid = 12, .gid = 34, .file_mode = 0640, .dir_mode = 0750};
+static struct loop loop; /* Only its time is read, which is 0. */
 static struct fs fs;
 
 static int set_up(void **state)
@@ -91,6 +92,7 @@ static int set_up(void **state)
 	fresh_ms = 0;
 	unborn = NULL;
 	dirty = NULL;
+	fs.loop = &loop;
 	fs.options = &options;
 	fs.root_path = "/root";
 	node_table_init(&fs);

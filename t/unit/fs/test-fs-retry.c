@@ -37,12 +37,47 @@ static void the_oldest_notes_go_by_count_and_by_age(void **state)
 	assert_int_equal(retry_of(&retries, 3, RETRY_MS_MAX + 3), RETRY_PERHAPS);
 }
 
+static void the_file_that_a_stat_finds_is_uncached_until_its_getattr(void **state)
+{
+	struct retries retries = {0};
+
+	retry_begin(&retries, 7, RETRY_OF_STAT, NULL, 0);
+	retry_note_entry(&retries, 8, 50);
+	assert_false(retry_forbids_caching(&retries, 50, 0));
+	retry_note_entry(&retries, 7, 50);
+	retry_note_entry(&retries, 7, 51);
+	retry_note_attr(&retries, 8);
+	assert_true(retry_has_entry(&retries, 7, 51, 0));
+	assert_false(retry_has_entry(&retries, 7, 50, 0));
+	assert_false(retry_has_entry(&retries, 8, 51, 0));
+	assert_true(retry_forbids_caching(&retries, 51, RETRY_MS_MAX));
+	assert_false(retry_forbids_caching(&retries, 51, RETRY_MS_MAX + 1));
+	retry_note_attr(&retries, 7);
+	assert_false(retry_has_entry(&retries, 7, 51, 0));
+	assert_false(retry_forbids_caching(&retries, 51, 0));
+}
+
+static void the_retries_of_a_stat_and_of_an_open_are_told_apart(void **state)
+{
+	struct retries retries = {0};
+
+	retry_begin(&retries, 7, RETRY_OF_STAT, NULL, 0);
+	assert_int_equal(retry_at(&retries, 7, NULL, 0), RETRY_NONE);
+	retry_begin(&retries, 7, RETRY_OF_OPEN, NULL, 0);
+	retry_note_entry(&retries, 7, 50);
+	retry_note_attr(&retries, 7);
+	assert_false(retry_forbids_caching(&retries, 50, 0));
+	assert_int_equal(retry_at(&retries, 7, NULL, 0), RETRY_OF_OPEN);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(each_thread_has_its_own_retry),
 		cmocka_unit_test(a_later_note_replaces_the_earlier),
 		cmocka_unit_test(the_oldest_notes_go_by_count_and_by_age),
+		cmocka_unit_test(the_file_that_a_stat_finds_is_uncached_until_its_getattr),
+		cmocka_unit_test(the_retries_of_a_stat_and_of_an_open_are_told_apart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
