@@ -684,8 +684,12 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 				    .mode = stat->st_mode & 07777,
 				    .uid = stat->st_uid,
 				    .gid = stat->st_gid};
-	/* A new mode is not cached at first, so that no invalidation can overtake it. */
-	bool is_new = node->shown.has && attrs_differences(&node->shown, &shown);
+	/*
+	 * A new mode is not cached at first, so that no invalidation can overtake it. Nor is a new
+	 * size: the kernel marks attributes as valid before it stores them, and stat takes no lock.
+	 */
+	bool is_new = (node->shown.has && attrs_differences(&node->shown, &shown)) ||
+		      (node->shown_mzxid && node->shown_mzxid != node->stat.mzxid);
 	/* Older kernels apply the reply to a SETATTR even after an invalidation. */
 	double timeout = is_new || node->is_being_set ? 0 : node_cache_timeout(fs, node);
 
@@ -693,6 +697,7 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 	if (node->shown.has && node->shown.uid != shown.uid)
 		node->former_uid = node->shown.uid;
 	node->shown = shown;
+	node->shown_mzxid = node->stat.mzxid;
 	node->shown_count++;
 	node->cached_mzxid = timeout > 0 ? node->stat.mzxid : 0;
 	if (timeout > 0 && !list_is_linked(&node->cached_link))

@@ -126,6 +126,7 @@ struct node {
 	msec_t named_until_ms;     /* detached: fresh.cached_until_ms of that moment */
 	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
 	struct list cached_link;   /* in node_table.cached, outdated or unsettled */
+	zxid_t shown_mzxid;        /* of the attributes that the kernel got last, or 0 */
 	struct attrs shown;        /* the mode, owner and group that the kernel got last */
 	uid_t former_uid;          /* the owner before that, in case the kernel has discarded it */
 	bool is_being_set;         /* a SETATTR awaits its reply */

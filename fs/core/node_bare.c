@@ -168,6 +168,7 @@ struct node *node_restore(struct fs *fs, struct node_slot *slot)
 				     .mode = bare->shown_mode,
 				     .uid = bare->shown_uid,
 				     .gid = bare->shown_gid};
+	node->shown_mzxid = bare->was_shown ? bare->stat.mzxid : 0;
 	if (bare->has_extra) {
 		node->attrs = bare->extra->attrs;
 		node->creator = bare->extra->creator;

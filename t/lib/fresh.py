@@ -54,7 +54,7 @@ def change(top: Path, n: int) -> list[tuple[str, Callable[[Path], object], objec
 
 
 def race(rounds: int, writer: Path, readers: list[Path]) -> None:
-    counts = dict.fromkeys(("rounds", "reads", "old", "failed"), 0)
+    counts = dict.fromkeys(("rounds", "reads", "old", "old_attributes", "failed"), 0)
     stops = []
     forks = multiprocessing.get_context("fork")
     for reader in readers:
@@ -69,6 +69,7 @@ def race(rounds: int, writer: Path, readers: list[Path]) -> None:
                     counts["reads"] += 1
                     if seen != right:
                         counts["old"] += 1
+                        counts["old_attributes"] += what in ("size", "mode")
                         print(f"round {counts['rounds']}: {reader}: {what} is {seen!r}, "
                               f"not {right!r}", file=sys.stderr)
         except OSError as error:

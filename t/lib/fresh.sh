@@ -43,7 +43,9 @@ count_slow () {
 	awk -v limit="$1" '$1 > limit { count++ } END { print count + 0 }'
 }
 
-# had_no_old_read FILE: the counts of "fresh race" show reads, and all were right.
+# had_no_old_read FILE: the counts of "fresh race" show reads, and all were right. One stat may
+# have met the kernel's update of the attributes: see Current reads in zkfs-semantics(7).
 had_no_old_read () {
-	test_grep '^reads [1-9]' "$1" && test_grep '^old 0$' "$1"
+	test_grep '^reads [1-9]' "$1" &&
+	{ grep -qx 'old 0' "$1" || { test_grep '^old 1$' "$1" && test_grep '^old_attributes 1$' "$1"; }; }
 }

@@ -368,6 +368,28 @@ static void uncommitted_size_is_shown_and_not_cached(void **state)
 	assert_true(node_cache_timeout(&fs, node) == 0);
 }
 
+static bool is_cached_when_shown(struct node *node)
+{
+	struct fuse_entry_param entry;
+
+	node_entry(&fs, node, &somebody, &entry);
+	return entry.attr_timeout > 0;
+}
+
+static void new_size_is_cached_from_its_second_reply_on(void **state)
+{
+	struct node *node = look_up(NODE_FILE, "/root/a", 5);
+
+	the_znode.known = ZNODE_STAT;
+	the_znode.stat = (struct zk_stat){.czxid = 5, .mzxid = 5};
+	fresh_ms = 2500;
+	assert_true(is_cached_when_shown(node));
+	the_znode.stat.mzxid = 6;
+	the_znode.stat.data_length = 7;
+	assert_false(is_cached_when_shown(node));
+	assert_true(is_cached_when_shown(node));
+}
+
 static void age_all(void)
 {
 	while (node_table_age(&fs, 0))
@@ -443,6 +465,7 @@ int main(void)
 		test(ctime_moves_with_each_change_of_value_or_acl),
 		test(mtime_of_a_directory_moves_when_a_name_comes_or_goes),
 		test(uncommitted_size_is_shown_and_not_cached),
+		test(new_size_is_cached_from_its_second_reply_on),
 		test(idle_node_is_small_and_shows_the_same_afterwards),
 		test(only_idle_nodes_are_pruned_and_each_once),
 		test(forgotten_directory_stays_until_its_last_child_goes),
