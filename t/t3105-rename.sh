@@ -141,6 +141,36 @@ test_expect_success 'open and stat of a file that others replace all the time: a
 	EOF
 EOT
 
+test_expect_success 'a file that others remove and create all the time opens, or is missing' - <<\EOT
+	mount_for_now m3 watch=nodes &&
+	timeout 60 "$PYTHON" - "$server_addr" <<-\EOF
+	import contextlib, multiprocessing, os, sys, time
+	from kazoo.client import KazooClient
+	multiprocessing.set_start_method("fork")
+	end = time.monotonic() + 3
+	def replace(server):
+	    client = KazooClient(server)
+	    client.start()
+	    while time.monotonic() < end:
+	        client.delete("/replaced")
+	        client.create("/replaced", b"value\n")
+	    client.stop()
+	def read(mount):
+	    os.nice(10)
+	    values = set()
+	    while time.monotonic() < end:
+	        with contextlib.suppress(FileNotFoundError):
+	            values.add(open(mount + "/replaced").read())
+	        with contextlib.suppress(FileNotFoundError):
+	            os.close(os.open(mount + "/replaced", os.O_WRONLY))
+	    return values
+	with multiprocessing.Pool(13) as pool:
+	    writer = pool.apply_async(replace, sys.argv[1:])
+	    assert set().union(*pool.map(read, ["m1", "m2", "m3"] * 4, 1)) == {"value\n"}
+	    writer.get()
+	EOF
+EOT
+
 test_expect_success 'a directory that is being renamed lists whole, or is an error' - <<\EOT
 	mkdir m1/dir0 && for i in $(seq 100); do echo x >m1/dir0/f$i || return 1; done &&
 	wait_for 5 'test "$(ls m2/dir0 | wc -l)" = 100' &&

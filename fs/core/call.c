@@ -26,7 +26,7 @@ static enum system_call stat_with(unsigned long flags)
 
 static enum system_call open_with(unsigned long flags)
 {
-	return flags & O_CREAT ? CALL_CREATE : CALL_UNKNOWN;
+	return flags & O_CREAT ? CALL_CREATE : CALL_OPEN;
 }
 
 static enum system_call classify(long number, const unsigned long arguments[ARGUMENT_COUNT])
@@ -40,6 +40,8 @@ static enum system_call classify(long number, const unsigned long arguments[ARGU
 #endif
 	case SYS_openat:
 		return open_with(arguments[2]);
+	case SYS_execve:
+		return CALL_OPEN;
 #ifdef SYS_fstat
 	case SYS_fstat:
 #endif

@@ -11,6 +11,7 @@
 enum system_call {
 	CALL_UNKNOWN,  /* any other call, or /proc does not show it */
 	CALL_PENDING,  /* the thread is not asleep yet; ask again */
+	CALL_OPEN,     /* open(2) without O_CREAT, or execve(2) */
 	CALL_CREATE,   /* open(2) with O_CREAT, which the kernel hides from an OPEN */
 	CALL_STAT,     /* stat(2) or access(2) of a path */
 	CALL_READLINK, /* readlink(2) or readlinkat(2), of a program of our own architecture */

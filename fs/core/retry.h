@@ -25,11 +25,11 @@ enum retry {
 	 */
 	RETRY_OF_STAT,
 	/*
-	 * Another getattr was ESTALE. If it checked the permission for an open(2), more requests
-	 * follow; other calls may be content with the lookup, and end unseen.
+	 * The retry may have ended unseen. Either another getattr was ESTALE, and its call may be
+	 * content with the lookup, or the retry of an open has looked up a missing name.
 	 */
 	RETRY_PERHAPS,
-	/* An open was ESTALE. The retry ends with an open, a create, or a lookup that fails. */
+	/* An open was ESTALE. The retry ends with an open or a create. */
 	RETRY_OF_OPEN,
 	/* The same, and its lookup has found a file: that one had the name during this open(2). */
 	RETRY_FOUND,

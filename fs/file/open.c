@@ -269,25 +269,29 @@ static void on_delay(struct request *request, const struct zk_reply *reply, void
 }
 
 /*
- * The kernel's only retry has found a file, and that is gone too. An OPEN can't create one, but
- * O_CREAT must not fail. A caller that can't read the old value need not be asked for that flag.
+ * The name is missing, and the kernel's only retry is used up, or may be. An OPEN can't create a
+ * file, but O_CREAT must not fail. After RETRY_FOUND, a caller that can't read the old value need
+ * not be asked for that flag.
  */
 static void open_lost_again(struct opening *opening)
 {
 	struct request *request = opening->request;
 	bool reads = (opening->flags & O_ACCMODE) != O_WRONLY && !(opening->flags & O_TRUNC);
-	enum system_call call = reads ? call_of_thread(opening->thread) : CALL_CREATE;
+	bool is_retry = opening->retry == RETRY_FOUND;
+	enum system_call call = is_retry && !reads ? CALL_CREATE : call_of_thread(opening->thread);
 	struct zk_request delay;
 
-	if (call == CALL_CREATE) {
+	if (call == CALL_CREATE && is_retry) {
 		open_as_removed(opening);
 	} else if (call == CALL_PENDING && !request->answered &&
 		   loop_now_ms(opening->fs->loop) - request->begun_ms < THREAD_DELAY_MS) {
 		/* A round trip gives the thread time to fall asleep. */
 		zk_request_exists(&delay, bytes_of_text(opening->node->path), false);
 		request_submit(request, &delay, on_delay, opening);
-	} else {
+	} else if (call == CALL_OPEN || is_retry) {
 		opening_refuse(opening, ENOENT);
+	} else {
+		opening_ask_for_retry(opening);
 	}
 }
 
@@ -296,11 +300,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	struct opening *opening = data;
 	struct node *replaced = opening->node;
 
-	if (code == ZK_NONODE && opening->retry == RETRY_PERHAPS) {
-		opening_ask_for_retry(opening);
-		return;
-	}
-	if (code == ZK_NONODE && opening->retry == RETRY_FOUND) {
+	if (code == ZK_NONODE && opening->retry != RETRY_OF_OPEN) {
 		open_lost_again(opening);
 		return;
 	}

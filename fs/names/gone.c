@@ -134,6 +134,11 @@ static void retry_getattr(struct request *request, const struct node *node, enum
 	request_reply_error(request, ESTALE);
 }
 
+static bool may_create(enum system_call call)
+{
+	return call != CALL_STAT && call != CALL_OPEN;
+}
+
 static void on_replacement(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct probe *probe = data;
@@ -148,12 +153,12 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 		return;
 	}
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
-	if (code == ZK_NONODE && probe->call != CALL_STAT && retry < RETRY_OF_OPEN)
+	if (code == ZK_NONODE && may_create(probe->call) && retry < RETRY_OF_OPEN)
 		error = ESTALE;
 	if (code == ZK_OK &&
 	    (znode_is_shown_as_dir(fs, znode) || probe->node->is_link != node_shows_link(znode)))
 		error = ESTALE;
-	if (error == ESTALE && (probe->call == CALL_CREATE || probe->call == CALL_STAT)) {
+	if (error == ESTALE) {
 		retry_getattr(request, probe->node, probe->call);
 	} else if (error) {
 		retry_end(&fs->retries, request->caller.thread);
@@ -166,10 +171,11 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	probe_end(probe);
 }
 
-/* A retry is shown the file that has the name now. */
+/* A retry is shown the file that has the name now. That of a stat does not get here. */
 static void stat_closed_file(struct request *request, struct node *node, enum system_call call)
 {
-	if (node->is_former || retry_of_caller(request, node) != RETRY_NONE) {
+	if (node->is_former ||
+	    (call != CALL_STAT && retry_of_caller(request, node) != RETRY_NONE)) {
 		probe_begin(&(struct probe){.request = request, .node = node, .call = call},
 			    on_replacement);
 		return;

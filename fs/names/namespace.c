@@ -143,14 +143,17 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
 }
 
-/* The retry of a stat or with O_CREAT goes on, because a second lookup may find a new file. */
+/*
+ * Without O_CREAT, an open ends here, unless this lookup has revalidated a cached name. Then a
+ * second one follows, and may find a new file.
+ */
 static void note_missing(struct fs *fs, pid_t thread)
 {
-	enum retry retry = retry_of(&fs->retries, thread, loop_now_ms(fs->loop));
+	msec_t now_ms = loop_now_ms(fs->loop);
 
-	if (retry == RETRY_PERHAPS ||
-	    (retry >= RETRY_OF_OPEN && call_of_thread(thread) != CALL_CREATE))
-		retry_end(&fs->retries, thread);
+	if (retry_of(&fs->retries, thread, now_ms) >= RETRY_OF_OPEN &&
+	    call_of_thread(thread) != CALL_CREATE)
+		retry_begin(&fs->retries, thread, RETRY_PERHAPS, NULL, now_ms);
 }
 
 /* Whether the kernel has checked the mode of a directory that has been replaced since. */
