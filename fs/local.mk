@@ -8,6 +8,7 @@ fs_libfs_a_SOURCES = \
 	%D%/check.c %D%/check.h \
 	%D%/child.c %D%/child.h \
 	%D%/chroot.c %D%/chroot.h \
+	%D%/command_line.c %D%/command_line.h \
 	%D%/configured.c %D%/configured.h \
 	%D%/describe.c %D%/describe.h \
 	%D%/ending.c %D%/ending.h \

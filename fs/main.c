@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "fs/child.h"
+#include "fs/command_line.h"
 #include "fs/configured.h"
 #include "fs/core/invalidator.h"
 #include "fs/core/options.h"
@@ -114,7 +115,7 @@ static int prepare(struct fs_options *options, int argc, char **argv, bool *ret_
 		return FS_EXIT_MOUNT;
 	workdir_init();
 	kerberos_files_resolve_variables();
-	status = fs_options_parse(options, argc, argv, ret_done, ret_error);
+	status = command_line_parse(options, argc, argv, ret_done, ret_error);
 	*ret_done |= options->fake;
 	if (status || *ret_done)
 		return status;

@@ -93,13 +93,13 @@ enum {
 	FS_EXIT_MOUNT = 32,
 };
 
+/* Set the defaults. */
+void fs_options_init(struct fs_options *options);
 /*
- * Parse the command line. Returns 0, or an exit status with one sentence for
- * stderr in ret_error. --help and --version print and
- * set *ret_done. The logins of auth= are overwritten in argv.
+ * Apply the argument of one -o, and overwrite the logins of auth= in it. Returns 0, or an exit
+ * status with a sentence. With sloppy, as for mount -s, unknown options are skipped.
  */
-int fs_options_parse(struct fs_options *options, int argc, char **argv, bool *ret_done,
-		     struct error *ret_error);
+int fs_options_apply(struct fs_options *options, char *list, bool sloppy, struct error *ret_error);
 void fs_options_release(struct fs_options *options);
 
 /* A hash of the setting that the named option controls, which is the same in every process. */
