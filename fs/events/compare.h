@@ -29,9 +29,9 @@ struct znode;
  * If the connection is lost again before the end, the next comparison starts
  * from the same zxid, or from that of a server that was further behind.
  *
- * Servers that were restored, or started from an old copy, count another history, in which zxids
- * prove nothing. Then every file is told as CHANGED, and every name that the old list lacks as
- * CREATED. The comparison starts again in that way as soon as it finds one of these signs:
+ * After a restore, or a start from an old copy, the servers' zxids can't be compared with the
+ * cached ones. Every file is then reported as CHANGED, and every name that is not in the old list
+ * as CREATED. The comparison starts again in that way as soon as it finds one of these signs:
  *
  *  - the epochs have jumped by RESTORE_EPOCH_MARGIN;
  *  - a zkfsd that does not lag says that it lacks what the mount has seen;

@@ -7,8 +7,8 @@
 /*
  * The read leases of this server's clients (readers.h).
  *
- * A lease counts from the arrival of its request, which is later than the client counts. A holder
- * has one recall in flight, and its confirmation covers all events before that recall.
+ * The server starts a lease when the request arrives, so the client's copy always expires first. A
+ * holder has one recall in flight, and its confirmation covers all events before that recall.
  *
  * A slow reader pays, not the writer. The first request for a lease measures the holder with a
  * recall for which nobody waits. If a writer then waits for a slow holder, its recall revokes the

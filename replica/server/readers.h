@@ -85,7 +85,7 @@ struct writer {
 	msec_t sync_until_ms;
 };
 
-/* What a process knows of read leases. It outlives the roles and the servers. */
+/* The state of read leases that a process keeps when its role changes or its server restarts. */
 struct readers_memory {
 	int64_t myid;
 	/* Return whether these servers include a quorum. */
