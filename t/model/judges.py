@@ -35,6 +35,13 @@ def check_synced_tree(world, mount):
     expect_none(tree_objection(world, mount), "after sync, a mount shows the local tree")
 
 
+def check_stale_view(world, mount):
+    world.catch_up(mount)
+    if world.tree:
+        view = mount.inspector.call("tree", "/.zkfs/stale" + mount.prefix)
+        expect_none(difference(world.tree, view), "with a quorum, .zkfs/stale is current")
+
+
 def is_overtaken(mount, error):
     """A mount that is catching up can apply several changes during one call."""
     return error == "ESTALE" and mount.is_behind and allow("replaced twice")

@@ -9,6 +9,7 @@ from trees import FILE
 @step(4, lambda pick: [pick.mount()])
 def compare_after_sync(world, number):
     judges.check_server(world)
+    judges.check_stale_view(world, world.mounts[number])
     judges.check_synced_tree(world, world.mounts[number])
 
 
