@@ -180,7 +180,7 @@ static void check_files(const struct files *files)
 			dirty_size += handle->accounted;
 		}
 	}
-	ASSERT(dirty_size == files->dirty_size);
+	ASSERT(dirty_size == files->fs->budget.dirty_size);
 	ASSERT(length_of(&files->failed) == files->failed_count);
 	ASSERT(files->failed_count <= FILES_FAILED_MAX);
 }

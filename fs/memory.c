@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "fs/core/inval.h"
-#include "fs/file/file.h"
 #include "fs/names/virtual.h"
 #include "fs/past/past.h"
 #include "src/base/heap_trim.h"
@@ -44,7 +43,7 @@ struct memory {
  */
 static size_t size_beside_cache(const struct fs *fs)
 {
-	return fs->nodes.size + fs->past->size + files_size(fs) +
+	return fs->nodes.size + fs->past->size + budget_size(&fs->budget) +
 	       zk_client_watch_size(client_session(fs->client));
 }
 
@@ -122,8 +121,8 @@ static void warn_of_excess(struct memory *memory)
 		 "%zu inodes, %zu watches and %zu MiB of open files make the mount exceed its "
 		 "cache size by %zu MiB%s%s",
 		 fs->nodes.by_id.count, zk_client_watch_count(client_session(fs->client)),
-		 files_size(fs) >> 20, excess_size(fs) >> 20, reason ? "; pruning is off: " : "",
-		 reason ? reason : "");
+		 budget_size(&fs->budget) >> 20, excess_size(fs) >> 20,
+		 reason ? "; pruning is off: " : "", reason ? reason : "");
 }
 
 static void on_wakeup(uv_timer_t *timer)

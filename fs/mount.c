@@ -551,6 +551,7 @@ static void init_fs(struct mount *mount)
 	list_init(&fs->streams);
 	znode_cache_init(&fs->znodes);
 	node_table_init(fs);
+	budget_init(&fs->budget, options);
 	fs->files = files_new(fs);
 	predecessors_init(&fs->predecessors);
 	identity_init(&fs->identity, options);

@@ -76,7 +76,7 @@ core/
 	stored_name name attrs value zkfs_dir announced journal reply process fresh znode_fresh znode
 	retry node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
-	attr_store birth call credentials
+	attr_store birth budget call credentials
 	node_bare node_age place node_znode operands options predecessor signals trace
 	request pause caller_mounts confine znode_live
 events/
@@ -91,8 +91,8 @@ lock/
 past/
 	ask old latest_ask latest old_answer visit at at_lookup since past
 names/
-	gone attr audience dir edit_warn edit link link_guard link_copy namespace skip mv_copy subtree
-	rename_tree rename_kind rename rename_multi statfs virtual xattr
+	gone attr audience stream dir edit_warn edit link link_guard link_copy namespace skip mv_copy
+	subtree rename_tree rename_kind rename rename_multi statfs virtual xattr
 ./
 	check command_line messages program child chroot configured describe mountpoint ending failover gate herd
 	home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale

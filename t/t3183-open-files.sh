@@ -37,7 +37,7 @@ story () {
 }
 
 test_expect_success 'a server with more data than the mount may hold' - <<\EOT
-	start_zkfsd server forceSync=no history.retain=0 && zk run <<-\EOF
+	start_zkfsd server && zk run <<-\EOF
 	for path, value in ("/lock", b""), ("/small", b"small"), ("/big", None), ("/new", None):
 	    zk.create(path, value)
 	for i in range(200):
@@ -97,6 +97,33 @@ EOT
 test_expect_success 'so are the names of open directories' - <<\EOT
 	story <<-\EOF
 	until_refused(lambda i: os.open("m/long", os.O_RDONLY))
+	EOF
+EOT
+
+for path in 'stale/big/{i}' stale/long 'at/0s/big/{i}' at/0s/long
+do
+	test_expect_success "so is what an open .zkfs/$path keeps" - <<-\EOT
+	story <<-EOF
+	until_refused(lambda i: os.open(f"m/.zkfs/$path", os.O_RDONLY))
+	EOF
+	EOT
+done
+
+test_expect_success 'so are the events that wait for their readers, who learn of the loss' - <<\EOT
+	story <<-\EOF
+	fds = [os.open("m/.zkfs/events", os.O_RDONLY | os.O_NONBLOCK) for _ in range(200)]
+	top = os.open("m", os.O_RDONLY)
+	path = zk.create("/new/" + "x" * 10000)
+	for _ in range(120):
+	    zk.set(path, b"")
+	os.fsync(top)
+	assert b"- LOST " in open(fds[0], "rb").read()
+	EOF
+EOT
+
+test_expect_success 'so are the changes that were read ahead for .zkfs/since' - <<\EOT
+	story <<-\EOF
+	until_refused(lambda i: [os.open("m/.zkfs/since/0x1", os.O_RDONLY) for _ in range(4)])
 	EOF
 EOT
 

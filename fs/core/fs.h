@@ -7,6 +7,7 @@
 #include <fuse_lowlevel.h>
 
 #include "fs/core/ahead.h"
+#include "fs/core/budget.h"
 #include "fs/core/confine.h"
 #include "fs/core/fresh.h"
 #include "fs/core/identity.h"
@@ -125,6 +126,7 @@ struct fs {
 	struct list requests;         /* struct request, unanswered, oldest first */
 	struct trace *trace;          /* of the request that is being dispatched, or NULL */
 	struct list streams;          /* the open directories: fs/names/dir.h */
+	struct budget budget;         /* of open files */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
 	zxid_t former_link_czxid;     /* see fs/core/root.h; or 0 */

@@ -4,6 +4,7 @@ fs_libfs_a_SOURCES += \
 	%D%/attr_store.c %D%/attr_store.h \
 	%D%/attrs.c %D%/attrs.h \
 	%D%/birth.c %D%/birth.h \
+	%D%/budget.c %D%/budget.h \
 	%D%/call.c %D%/call.h \
 	%D%/caller_mounts.c %D%/caller_mounts.h \
 	%D%/confine.c %D%/confine.h \

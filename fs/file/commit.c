@@ -83,7 +83,7 @@ void handle_changed(struct handle *handle)
 	struct file *file = handle->file;
 	size_t memory = content_memory(&handle->content);
 
-	file->fs->files->dirty_size += memory - handle->accounted;
+	file->fs->budget.dirty_size += memory - handle->accounted;
 	handle->accounted = memory;
 	update_idle(handle);
 }

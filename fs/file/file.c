@@ -299,7 +299,7 @@ static int check_writable(struct handle *handle, size_t size)
 		return EIO;
 	if (file->gone)
 		return ESTALE;
-	error = handle_admit_write(handle, size);
+	error = budget_admit_write(&file->fs->budget, handle->accounted, size);
 	if (error)
 		content_refuse(&handle->content, error);
 	return error;

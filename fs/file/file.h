@@ -50,18 +50,6 @@ struct files *files_new(struct fs *fs);
  */
 void files_free(struct files *files);
 
-/*
- * Open files and directories keep what the cache may have dropped. That and their drafts displace
- * the cache (fs/memory.h), and may take the larger of the option cache and its default. Beyond
- * that, only small ones are admitted, so that locks and settings still work.
- *
- * Return 0, or ENOMEM if they may not grow by size. The last one admitted may exceed the bound.
- */
-int files_admit(struct fs *fs, size_t size);
-/* What an open directory keeps has changed from old_size to size. */
-void files_count(struct fs *fs, size_t old_size, size_t size);
-size_t files_size(const struct fs *fs);
-
 /* The ACL of the option acl. */
 const struct zk_acls *file_acls(const struct fs *fs);
 

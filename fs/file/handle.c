@@ -12,8 +12,6 @@
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
-#include "src/base/memory_limit.h"
-#include "src/base/number.h"
 #include "src/zk/opcode.h"
 
 /* ---- all files of the mount ---- */
@@ -23,10 +21,6 @@ struct files *files_new(struct fs *fs)
 	struct files *files = mem_zalloc(sizeof(*files));
 
 	files->fs = fs;
-	files->open_size_max =
-		(size_t)number_max(fs->options->cache_size, fs->options->default_cache_size);
-	files->dirty_size_max = (size_t)number_min(
-		FILES_DIRTY_SIZE_MAX, (int64_t)(memory_limit_of_process(0) / FILES_DIRTY_SHARE));
 	holders_init(&files->holders);
 	list_init(&files->all);
 	list_init(&files->failed);
@@ -74,57 +68,11 @@ void files_free(struct files *files)
 /* Each handle is counted with a file of its own. */
 static const size_t handle_cost = sizeof(struct handle) + sizeof(struct file);
 
-size_t files_size(const struct fs *fs)
-{
-	return fs->files->open_size + fs->files->dirty_size;
-}
-
-void files_count(struct fs *fs, size_t old_size, size_t size)
-{
-	if (fs->files) /* The end of the mount frees the directories last. */
-		fs->files->open_size += size - old_size;
-}
-
-static int refuse(struct fs *fs)
-{
-	if (!fs->files->has_warned_of_memory)
-		log_warn("memory",
-			 "open files take %zu MiB, of which %zu MiB are uncommitted; opens, reads "
-			 "and "
-			 "writes can fail with ENOMEM until some are closed",
-			 files_size(fs) >> 20, fs->files->dirty_size >> 20);
-	fs->files->has_warned_of_memory = true;
-	return ENOMEM;
-}
-
-int files_admit(struct fs *fs, size_t size)
-{
-	enum { SMALL_SIZE_MAX = 4096, RESERVE_SHARE = 4 };
-	struct files *files = fs->files;
-	size_t size_max = files->open_size_max;
-
-	if (files_size(fs) < files->dirty_size_max / 2 && files_size(fs) < size_max / 2)
-		files->has_warned_of_memory = false;
-	if (size <= SMALL_SIZE_MAX)
-		size_max += size_max / RESERVE_SHARE;
-	return files_size(fs) < size_max ? 0 : refuse(fs);
-}
-
-int handle_admit_write(const struct handle *handle, size_t size)
-{
-	struct fs *fs = handle->file->fs;
-
-	/* jute.maxbuffer bounds the handle's own draft. */
-	if (fs->files->dirty_size - handle->accounted >= fs->files->dirty_size_max)
-		return refuse(fs);
-	return files_admit(fs, size + handle->accounted);
-}
-
 int file_admit_value(struct fs *fs, const struct value *value, const struct value *old)
 {
 	bool is_exchange = old && old->open_count == 1 && old->size >= value->size;
 
-	return value->open_count > 0 || is_exchange ? 0 : files_admit(fs, value->size);
+	return value->open_count > 0 || is_exchange ? 0 : budget_admit(&fs->budget, value->size);
 }
 
 /* ---- a file ---- */
@@ -240,7 +188,7 @@ static void file_free(struct file *file)
 	list_remove(&file->link);
 	file->node->file = NULL;
 	file_leave(file, NULL);
-	value_keep_open(&file->paged, NULL, &file->fs->files->open_size);
+	value_keep_open(&file->paged, NULL, &file->fs->budget.open_size);
 	birth_release(&file->birth);
 	credentials_free(file->maker);
 	node_drop(file->fs, file->node);
@@ -285,7 +233,7 @@ void file_drop(struct file *file)
 
 void file_leave(struct file *file, struct value *remains)
 {
-	value_keep_open(&file->remains, remains, &file->fs->files->open_size);
+	value_keep_open(&file->remains, remains, &file->fs->budget.open_size);
 }
 
 struct value *file_newest_value(const struct file *file)
@@ -415,8 +363,8 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	handle->written_ms = msec_wall();
 	handle->read_ms = loop_now_ms(file->fs->loop);
 	content_init(&handle->content, open_flags, handle->writable ? size_max(file) : 0,
-		     &file->fs->files->open_size);
-	files_count(file->fs, 0, handle_cost);
+		     &file->fs->budget.open_size);
+	file->fs->budget.open_size += handle_cost;
 	heap_entry_init(&handle->idle);
 	list_init(&handle->released_link);
 	commit_init(&handle->commit);
@@ -437,8 +385,8 @@ static void handle_free(struct handle *handle)
 	if (file->committing == handle)
 		file->committing = NULL; /* only at the end of the mount */
 	heap_remove(&files->idle, &handle->idle);
-	files->dirty_size -= handle->accounted;
-	files_count(file->fs, handle_cost, 0);
+	file->fs->budget.dirty_size -= handle->accounted;
+	file->fs->budget.open_size -= handle_cost;
 	list_remove(&handle->released_link);
 	list_remove(&handle->link);
 	if (handle->runs) {

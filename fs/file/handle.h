@@ -31,12 +31,9 @@
  *  3. One handle of a file commits at a time: two appends of this mount needn't
  *     compete for the version.
  *  4. What is uncommitted is bounded by jute.maxbuffer for a handle, and by
- *     dirty_size_max for all together: a write beyond it is ENOMEM.
+ *     fs/core/budget.h for all together: a write beyond it is ENOMEM.
  */
 enum {
-	FILES_DIRTY_SIZE_MAX = 256 << 20,
-	/* Drafts take at most this share of a memory limit, as a commit makes four more copies. */
-	FILES_DIRTY_SHARE = 16,
 	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */
 	FILES_FAILED_MAX = 1024,
 	FILE_APPEND_AGE_MS = 1000,
@@ -49,11 +46,6 @@ struct files {
 	struct list all;    /* struct file */
 	struct list failed; /* struct file, without handles, oldest first */
 	size_t failed_count;
-	size_t dirty_size;
-	size_t dirty_size_max;
-	size_t open_size; /* see files_admit */
-	size_t open_size_max;
-	bool has_warned_of_memory;
 	struct holders holders;
 	pid_t last_opener; /* the process of the latest open; or 0 */
 	struct list
@@ -146,7 +138,7 @@ struct handle {
 
 	/* What it reads and writes: */
 	struct content content;
-	size_t accounted;     /* its part of files->dirty_size */
+	size_t accounted;     /* its part of budget.dirty_size */
 	zxid_t moved_mzxid;   /* of the copy of its base that an own rename has made; or 0 */
 	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
 	bool was_edited;      /* at any time */
@@ -198,9 +190,6 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener);
 void handle_hold(struct handle *handle);
 void handle_drop(struct handle *handle); /* frees it if nothing needs it */
 struct handle *handle_of(const struct fuse_file_info *fi);
-
-/* Whether there is memory for a write of that size: 0 or ENOMEM. */
-int handle_admit_write(const struct handle *handle, size_t size);
 
 /* Whether the kernel has no other handle of the inode, and so can have no READ of it in flight. */
 bool handle_is_alone(const struct handle *handle);

@@ -432,7 +432,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 	if (code == ZK_OK && !error) {
 		bool is_new = (znode->known & ZNODE_DATA) && znode->value->open_count == 0;
 
-		error = files_admit(opening->fs, is_new ? znode->value->size : 0);
+		error = budget_admit(&opening->fs->budget, is_new ? znode->value->size : 0);
 	}
 	if (code == ZK_OK && !error && (znode->known & ZNODE_DATA))
 		opening_set_value(opening, value_hold(znode->value));

@@ -24,7 +24,7 @@ struct paging {
 
 static void keep(struct file *file, struct value *value)
 {
-	value_keep_open(&file->paged, value, &file->fs->files->open_size);
+	value_keep_open(&file->paged, value, &file->fs->budget.open_size);
 }
 
 static void answer(const struct paging *paging)

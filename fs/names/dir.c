@@ -6,15 +6,11 @@
 #include <sys/stat.h>
 
 #include "fs/core/name.h"
-#include "fs/core/place.h"
-#include "fs/core/zkfs_dir.h"
-#include "fs/file/file.h"
 #include "fs/names/gone.h"
-#include "fs/past/at.h"
+#include "fs/names/stream.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
-#include "src/zk/path.h"
 
 enum {
 	/* The largest number of entries in an answer. It fills the 32 KiB buffer of readdir(3). */
@@ -36,16 +32,6 @@ enum {
 	DIR_DOTS = 2,
 };
 
-enum entry_state { ENTRY_UNKNOWN, ENTRY_ASKED, ENTRY_KNOWN, ENTRY_GONE };
-
-struct entry {
-	char *name;    /* as shown; of a znode as it is, for there may be many */
-	bool is_znode; /* else type and inode are known from the beginning */
-	enum entry_state state;
-	mode_t type;
-	uint64_t ino;
-};
-
 /* A READDIR that waits for the types of the entries it will return. */
 struct reader {
 	struct list link;
@@ -57,30 +43,6 @@ struct reader {
 	bool is_plus;
 	bool wants_nodes;
 	bool is_probe;
-};
-
-struct stream {
-	struct list link; /* in fs->streams */
-	struct fs *fs;
-	struct node *dir;
-	struct entry *entries;
-	size_t count;
-	size_t capacity;
-	size_t size;  /* of the entries, as files_count knows it */
-	size_t asked; /* the entries before this one are asked for, or known */
-	size_t asking;
-	unsigned generation; /* of the snapshot */
-	int error;           /* of a question, until a READDIR reports it */
-	struct zk_stat stat; /* of the directory that was listed */
-	bool has_unborn;     /* the snapshot has files that the Stat does not show */
-	bool is_checked;     /* it is still there, though entries have gone */
-	bool is_checking;
-	bool has_moved; /* perhaps: entries are listed although their paths are gone */
-	bool was_read;
-	bool is_listing; /* counted in dir->lister_count */
-	bool released;
-	bool answering;
-	struct list readers;
 };
 
 /* A question about the Stat of an entry. */
@@ -96,180 +58,10 @@ static struct stream *stream_of(const struct fuse_file_info *fi)
 	return (struct stream *)(uintptr_t)fi->fh;
 }
 
-static void drop_entries(struct stream *stream)
-{
-	for (size_t i = 0; i < stream->count; i++)
-		free(stream->entries[i].name);
-	files_count(stream->fs, stream->size, 0);
-	stream->size = 0;
-	stream->count = 0;
-	stream->asked = 0;
-	stream->error = 0;
-	stream->has_moved = false;
-	stream->generation++;
-}
-
-static void stream_free(struct stream *stream)
-{
-	list_remove(&stream->link);
-	drop_entries(stream);
-	free(stream->entries);
-	node_drop(stream->fs, stream->dir);
-	free(stream);
-}
-
-static void free_if_unused(struct stream *stream)
-{
-	if (stream->released && stream->asking == 0 && list_is_empty(&stream->readers))
-		stream_free(stream);
-}
-
 void dir_free_all(struct fs *fs)
 {
 	list_for_each_safe (&fs->streams, at)
 		stream_free(list_item(at, struct stream, link));
-}
-
-/* The entry owns name. */
-static struct entry *add_entry(struct stream *stream, char *name)
-{
-	struct entry *entry;
-
-	if (stream->count == stream->capacity) {
-		stream->capacity = stream->capacity ? 2 * stream->capacity : 64;
-		stream->entries =
-			mem_realloc(stream->entries, stream->capacity * sizeof(*stream->entries));
-	}
-	entry = &stream->entries[stream->count++];
-	*entry = (struct entry){.name = name};
-	return entry;
-}
-
-static void add_known(struct stream *stream, const char *shown, mode_t type, uint64_t ino)
-{
-	struct entry *entry = add_entry(stream, mem_strdup(shown));
-
-	entry->state = ENTRY_KNOWN;
-	entry->type = type;
-	entry->ino = ino;
-}
-
-/* Whether the stream is still to be read on. inject.c waits for those who list a directory. */
-static void set_listing(struct stream *stream, bool is_listing)
-{
-	struct node *dir = stream->dir;
-
-	if (is_listing)
-		dir->listed_ms = loop_now_ms(stream->fs->loop);
-	if (is_listing && !stream->is_listing)
-		dir->lister_count++;
-	else if (!is_listing && stream->is_listing)
-		dir->lister_count--;
-	stream->is_listing = is_listing;
-}
-
-/* ---- the snapshot ---- */
-
-static uint64_t ino_of_kind(const struct stream *stream, enum node_kind kind)
-{
-	struct bytes path = bytes_of_text(stream->dir->path);
-	const struct node *node = node_of_key(stream->fs, kind, path, NULL);
-
-	return node ? node->ino : node_ino(kind, path, 0);
-}
-
-static void take_dots(struct stream *stream)
-{
-	const struct node *dir = stream->dir;
-	const struct node *parent = dir;
-
-	if (!node_is_root(dir) && dir->kind == NODE_DIR)
-		parent = node_of_path(stream->fs, zk_path_parent(bytes_of_text(dir->path)));
-	add_known(stream, ".", S_IFDIR, node_is_root(dir) ? FUSE_ROOT_ID : dir->ino);
-	add_known(stream, "..", S_IFDIR,
-		  !parent || node_is_root(parent) ? FUSE_ROOT_ID : parent->ino);
-}
-
-static void take_unborn(struct stream *stream)
-{
-	char shown[NAME_SIZE_MAX + 1];
-
-	for (struct node *node = file_unborn_first(stream->dir); node;
-	     node = file_unborn_next(stream->dir, node)) {
-		if (!node->attached || node->kind != NODE_FILE)
-			continue;
-		place_shown_name(stream->fs, bytes_of_text(node->path), shown);
-		add_known(stream, shown, S_IFREG, node->ino);
-	}
-}
-
-/* Where it is now: the directory may have been renamed through this mount. */
-static char *path_of(const struct stream *stream, struct bytes name)
-{
-	return zk_path_join(bytes_of_text(stream->dir->path), name);
-}
-
-/* Another client has made it too: it is listed already. */
-static bool is_unborn(const struct stream *stream, struct bytes name)
-{
-	const struct node *node;
-	char *path;
-
-	if (!file_unborn_first(stream->dir))
-		return false;
-	path = path_of(stream, name);
-	node = node_of_path(stream->fs, bytes_of_text(path));
-	free(path);
-	return node && node->kind == NODE_FILE && node_is_unborn(node);
-}
-
-static void take_children(struct stream *stream, const struct znode *znode)
-{
-	struct bytes name;
-
-	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);)
-		if (!name_is_contender(name) && !is_unborn(stream, name))
-			add_entry(stream, bytes_dup(name))->is_znode = true;
-}
-
-/* 0 or ENOMEM. */
-static int take_znode(struct stream *stream, const struct znode *znode)
-{
-	size_t size = bytes_size(znode->children.encoded) +
-		      (size_t)znode->stat.num_children * (sizeof(struct entry) + mem_cost(0));
-	int error = size > stream->size ? files_admit(stream->fs, size) : 0;
-
-	if (error)
-		return error;
-	drop_entries(stream);
-	files_count(stream->fs, 0, size);
-	stream->size = size;
-	stream->stat = znode->stat;
-	stream->has_unborn = file_unborn_first(stream->dir);
-	take_dots(stream);
-	if (znode->stat.data_length > 0)
-		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
-	take_unborn(stream);
-	take_children(stream, znode);
-	return 0;
-}
-
-static uint64_t ino_in_zkfs(const struct stream *stream, const struct zkfs_entry *entry)
-{
-	enum old_kind kind;
-
-	return at_is_top(entry->name, &kind) ? old_ino(kind, bytes_of_text(entry->name), 0)
-					     : ino_of_kind(stream, entry->kind);
-}
-
-static void take_virtual(struct stream *stream)
-{
-	drop_entries(stream);
-	take_dots(stream);
-	if (stream->dir->kind != NODE_ZKFS)
-		return;
-	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
-		add_known(stream, entry->name, entry->type, ino_in_zkfs(stream, entry));
 }
 
 /* ---- opendir ---- */
@@ -280,29 +72,10 @@ struct opendir {
 	struct fuse_file_info fi;
 };
 
-static struct stream *stream_new(struct fs *fs, struct node *dir)
-{
-	struct stream *stream = mem_zalloc(sizeof(*stream));
-
-	stream->fs = fs;
-	stream->dir = dir;
-	node_hold(dir);
-	list_init(&stream->readers);
-	list_append(&fs->streams, &stream->link);
-	return stream;
-}
-
-static void stream_release(struct stream *stream)
-{
-	set_listing(stream, false);
-	stream->released = true;
-	free_if_unused(stream);
-}
-
 static void give_stream(struct request *request, struct stream *stream, struct fuse_file_info *fi)
 {
 	fi->fh = (uintptr_t)stream;
-	set_listing(stream, true);
+	stream_set_listing(stream, true);
 	if (!request_reply_open(request, fi))
 		stream_release(stream);
 }
@@ -314,7 +87,7 @@ static void on_opened(void *data, int32_t code, int error, struct znode *znode)
 	struct stream *stream = opendir->stream;
 
 	if (!error)
-		error = take_znode(stream, znode);
+		error = stream_take_znode(stream, znode);
 	if (error) {
 		request_reply_error(request, error);
 		stream_release(stream);
@@ -337,7 +110,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 	}
 	stream = stream_new(request->fs, dir);
 	if (dir->kind != NODE_DIR) {
-		take_virtual(stream);
+		stream_take_virtual(stream);
 		give_stream(request, stream, fi);
 		return;
 	}
@@ -426,7 +199,7 @@ static void on_entry(void *data, int32_t code, int error, struct znode *znode)
 		ask_entry(stream, question->index);
 	} else if (question->generation == stream->generation) {
 		struct entry *entry = &stream->entries[question->index];
-		char *path = path_of(stream, bytes_of_text(entry->name));
+		char *path = stream_path_of(stream, bytes_of_text(entry->name));
 
 		settle_entry(stream, entry, bytes_of_text(path), code, error, znode);
 		free(path);
@@ -439,7 +212,7 @@ static void on_entry(void *data, int32_t code, int error, struct znode *znode)
 static void ask_entry(struct stream *stream, size_t index)
 {
 	struct question *question = mem_alloc(sizeof(*question));
-	char *path = path_of(stream, bytes_of_text(stream->entries[index].name));
+	char *path = stream_path_of(stream, bytes_of_text(stream->entries[index].name));
 
 	stream->entries[index].state = ENTRY_ASKED;
 	*question = (struct question){stream, index, stream->generation, stream->dir->move_count};
@@ -451,7 +224,7 @@ static void ask_entry(struct stream *stream, size_t index)
 static void find_type(struct stream *stream, size_t index, bool may_ask)
 {
 	struct entry *entry = &stream->entries[index];
-	char *path = path_of(stream, bytes_of_text(entry->name));
+	char *path = stream_path_of(stream, bytes_of_text(entry->name));
 	const struct node *node = node_of_path(stream->fs, bytes_of_text(path));
 	const struct znode *znode = peek_shown(stream->fs, bytes_of_text(path), node);
 
@@ -518,7 +291,7 @@ static struct node *node_of_entry(const struct stream *stream, const struct read
 
 	if (!entry->is_znode || !dir->attached || dir->stale_until || fs->is_behind(fs, dir))
 		return NULL;
-	path = path_of(stream, bytes_of_text(entry->name));
+	path = stream_path_of(stream, bytes_of_text(entry->name));
 	node = node_of_path(fs, bytes_of_text(path));
 	znode = peek_shown(fs, bytes_of_text(path), node);
 	free(path);
@@ -579,7 +352,7 @@ static void answer_reader(struct stream *stream, struct reader *reader)
 		    !add_to_answer(&answer, stream, reader, i))
 			break;
 	}
-	set_listing(stream, answer.size > 0);
+	stream_set_listing(stream, answer.size > 0);
 	request_reply_entries(request, bytes_of(answer.data, answer.size), nodes,
 			      answer.node_count);
 	free(answer.data);
@@ -673,7 +446,7 @@ static bool serve_reader(struct stream *stream, struct reader *reader)
 		ask_for(stream, reader);
 		if (stream->error) {
 			request_reply_error(reader->request, stream->error);
-			set_listing(stream, false);
+			stream_set_listing(stream, false);
 			stream->error = 0;
 			return true;
 		}
@@ -701,7 +474,7 @@ static void answer_readers(struct stream *stream)
 			reader_free(reader);
 	}
 	stream->answering = false;
-	free_if_unused(stream);
+	stream_free_if_unused(stream);
 }
 
 static void begin_reading(struct stream *stream, struct request *request, size_t size, off_t offset,
@@ -729,7 +502,7 @@ static void begin_reading(struct stream *stream, struct request *request, size_t
 	request_hold(request);
 	list_append(&stream->readers, &reader->link);
 	stream->was_read = true;
-	set_listing(stream, true);
+	stream_set_listing(stream, true);
 	answer_readers(stream);
 }
 
@@ -740,12 +513,6 @@ struct rewinding {
 	bool is_plus;
 };
 
-static bool is_up_to_date(const struct stream *stream, const struct zk_stat *stat)
-{
-	return stat->pzxid == stream->stat.pzxid && stat->mzxid == stream->stat.mzxid &&
-	       !stream->has_unborn && !file_unborn_first(stream->dir);
-}
-
 /*
  * A directory that has gone since opendir may have been renamed. Its first listing then shows the
  * old names, as on_dir decides.
@@ -754,7 +521,7 @@ static bool keeps_snapshot(const struct stream *stream, int32_t code, const stru
 {
 	if (stream->was_read || code != ZK_OK)
 		return !stream->was_read && code == ZK_NONODE;
-	return znode->stat.czxid == stream->stat.czxid ? is_up_to_date(stream, &znode->stat)
+	return znode->stat.czxid == stream->stat.czxid ? stream_is_up_to_date(stream, &znode->stat)
 						       : !node_is_root(stream->dir);
 }
 
@@ -767,7 +534,7 @@ static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 	if (keeps_snapshot(stream, code, znode))
 		error = 0;
 	else if (!error)
-		error = take_znode(stream, znode);
+		error = stream_take_znode(stream, znode);
 	if (error)
 		request_reply_error(request, error);
 	else
@@ -775,7 +542,7 @@ static void on_rewound(void *data, int32_t code, int error, struct znode *znode)
 	stream->asking--;
 	request_drop(request);
 	free(rewinding);
-	free_if_unused(stream);
+	stream_free_if_unused(stream);
 }
 
 void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, off_t offset,
@@ -786,7 +553,7 @@ void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, o
 
 	/* As on a local disk; readdir(3) takes ENOENT for the end of the list. */
 	if (offset == 0 && stream->was_read && !stream->dir->attached) {
-		set_listing(stream, false);
+		stream_set_listing(stream, false);
 		request_reply_error(request, ENOENT);
 		return;
 	}

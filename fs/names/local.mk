@@ -14,6 +14,7 @@ fs_libfs_a_SOURCES += \
 	%D%/rename_kind.c %D%/rename_tree.c \
 	%D%/skip.c %D%/skip.h \
 	%D%/statfs.c %D%/statfs.h \
+	%D%/stream.c %D%/stream.h \
 	%D%/subtree.c %D%/subtree.h \
 	%D%/virtual.c %D%/virtual.h \
 	%D%/xattr.c %D%/xattr.h

@@ -31,6 +31,7 @@ struct opened {
 	bool is_filtering;              /* locks: the text is not complete yet */
 	struct ensemble_survey *survey; /* for members, until its text is there */
 	struct buf text;
+	size_t counted_size;    /* in fs->budget */
 	uint64_t lost_count;    /* lines for which there was no space */
 	struct readers readers; /* they wait for a line, or for the mode */
 };
@@ -59,6 +60,7 @@ static void opened_free(struct opened *opened)
 	audience_free(opened->audience);
 	ensemble_survey_cancel(opened->survey);
 	buf_release(&opened->text);
+	budget_count(&opened->fs->budget, &opened->counted_size, 0);
 	free(opened);
 }
 
@@ -214,15 +216,19 @@ static void add_lost(struct opened *opened)
 	opened->lost_count = 0;
 }
 
-static void add_line(struct opened *opened, const char *line, size_t size)
+/* A null line is a lost one. Space is kept for the line that reports those. */
+static void add_line(struct opened *opened, struct bytes line)
 {
-	/* Space is kept for the line that reports lost ones. */
-	if (opened->lost_count > 0 ||
-	    opened->text.size + size > VIRTUAL_QUEUE_SIZE_MAX - LINE_SIZE_MAX) {
+	struct budget *budget = &opened->fs->budget;
+	size_t size = opened->text.size + bytes_size(line);
+
+	if (bytes_is_null(line) || size > VIRTUAL_QUEUE_SIZE_MAX - LINE_SIZE_MAX ||
+	    (size > opened->text.capacity && budget_admit(budget, size) != 0)) {
 		opened->lost_count++;
 		return;
 	}
-	buf_append(&opened->text, line, size);
+	buf_append(&opened->text, line.data, bytes_size(line));
+	budget_count(budget, &opened->counted_size, opened->text.capacity);
 }
 
 static bool answer_events(void *data, const struct reading *reading)
@@ -244,10 +250,10 @@ static void on_line(void *data, struct bytes line)
 {
 	struct opened *opened = data;
 
-	if (bytes_is_null(line))
+	if (opened->lost_count > 0)
 		opened->lost_count++;
 	else
-		add_line(opened, line.data, bytes_size(line));
+		add_line(opened, line);
 	if (opened->text.size == 0)
 		add_lost(opened);
 	readers_wake(&opened->readers, opened->text.size > 0);
@@ -288,11 +294,8 @@ static void on_lock_line(void *data, struct bytes line)
 {
 	struct opened *opened = data;
 
-	if (bytes_is_null(line) ||
-	    opened->text.size + bytes_size(line) > VIRTUAL_QUEUE_SIZE_MAX - LINE_SIZE_MAX) {
-		opened->lost_count++;
-	} else if (bytes_size(line) > 0) {
-		buf_append(&opened->text, line.data, bytes_size(line));
+	if (bytes_is_null(line) || bytes_size(line) > 0) {
+		add_line(opened, line);
 	} else {
 		add_lost(opened);
 		opened->is_filtering = false;

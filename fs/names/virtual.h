@@ -31,9 +31,9 @@
  * root, from open on: "ZXID CREATED|CHANGED|DELETED PATH". The zxid is in hex,
  * and "-" where the server doesn't tell it (before 3.9); the path is the
  * znode's, relative to the mount. Each reader has a queue of at most
- * VIRTUAL_QUEUE_SIZE_MAX bytes; one that reads too slowly finds "- LOST COUNT"
- * in the place of missing lines. A read waits for a line (O_NONBLOCK: EAGAIN),
- * and poll works.
+ * VIRTUAL_QUEUE_SIZE_MAX bytes, within fs/core/budget.h; one that reads too slowly
+ * finds "- LOST COUNT" in the place of missing lines. A read waits for a line
+ * (O_NONBLOCK: EAGAIN), and poll works.
  *
  * at, since and stale are those of fs/past/past.h, which begins and ends with this module.
  */

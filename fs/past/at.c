@@ -104,8 +104,14 @@ static struct at_handle *handle_of(const struct fuse_file_info *fi)
 	return (struct at_handle *)(uintptr_t)fi->fh; /* NOLINT(performance-no-int-to-ptr) */
 }
 
+static size_t cost_of(const struct value *bytes)
+{
+	return sizeof(struct at_handle) + (bytes ? bytes->size : 0);
+}
+
 static void handle_free(struct at_handle *handle)
 {
+	handle->old->past->fs->budget.open_size -= cost_of(handle->bytes);
 	list_remove(&handle->link);
 	value_drop(handle->bytes);
 	old_drop(handle->old, 1);
@@ -114,9 +120,17 @@ static void handle_free(struct at_handle *handle)
 
 static void give_handle(struct request *request, struct old *old, struct value *bytes)
 {
-	struct at_handle *handle = mem_alloc(sizeof(*handle));
-	struct fuse_file_info fi = {.fh = (uintptr_t)handle};
+	int error = budget_admit(&request->fs->budget, cost_of(bytes));
+	struct fuse_file_info fi = {};
+	struct at_handle *handle;
 
+	if (error) {
+		request_reply_error(request, error);
+		return;
+	}
+	request->fs->budget.open_size += cost_of(bytes);
+	handle = mem_alloc(sizeof(*handle));
+	fi.fh = (uintptr_t)handle;
 	*handle =
 		(struct at_handle){.old = old_hold(old), .bytes = bytes ? value_hold(bytes) : NULL};
 	list_init(&handle->link);

@@ -33,6 +33,7 @@ struct since {
 	struct request *opening; /* held until the first page has come; then NULL */
 	struct readers readers;
 	struct buf text;
+	size_t counted_size;  /* in fs->budget */
 	int error;            /* for the reader, after the text */
 	int passing_error;    /* of the last question, which the timer repeats */
 	zxid_t first_zxid;    /* if WHEN is a zxid */
@@ -331,6 +332,7 @@ static void since_free(struct since *since)
 {
 	list_remove(&since->link);
 	readers_release(&since->readers);
+	budget_count(&since->past->fs->budget, &since->counted_size, 0);
 	drop_page(since);
 	map_release(&since->judged);
 	free(since->judging);
@@ -354,6 +356,8 @@ static void work(struct since *since)
 {
 	if (may_go_on(since) && since->page.encoded.data)
 		take_page(since);
+	budget_count(&since->past->fs->budget, &since->counted_size,
+		     since->text.capacity + bytes_size(since->page.encoded));
 	readers_wake(&since->readers, is_readable(since));
 	if (may_go_on(since) && (!since->is_complete || since->is_stirred) &&
 	    since->text.size < TEXT_SIZE_LOW)
@@ -412,8 +416,14 @@ static void on_resolved(void *data, int error, const struct zk_past_answer *answ
 void since_open(struct request *request, const struct old *old)
 {
 	struct zk_past_question resolve = {.kind = ZK_PAST_RESOLVE, .when = old->when};
-	struct since *since = mem_zalloc(sizeof(*since));
+	int error = budget_admit(&request->fs->budget, TEXT_SIZE_LOW);
+	struct since *since;
 
+	if (error) {
+		request_reply_error(request, error);
+		return;
+	}
+	since = mem_zalloc(sizeof(*since));
 	since->past = old->past;
 	since->credentials = credentials_new(request);
 	since->opening = request;

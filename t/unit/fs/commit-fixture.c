@@ -257,6 +257,7 @@ int set_up(void **state)
 		.timeout_ms = 10000, .cache_size = 1 << 30, .acl = "world:anyone:cdrwa"};
 	world.fs =
 		(struct fs){.options = &world.options, .loop = &world.loop, .session_live = true};
+	budget_init(&world.fs.budget, &world.options);
 	world.fs.files = files_new(&world.fs);
 	list_init(&world.dir.unborn);
 	world.dir = (struct node){.kind = NODE_DIR, .path = "/", .attached = true};
