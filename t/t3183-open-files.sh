@@ -100,6 +100,41 @@ test_expect_success 'so are the names of open directories' - <<\EOT
 	EOF
 EOT
 
+test_expect_success 'a directory that has shrunk frees the memory of its names' - <<\EOT
+	story <<-\EOF
+	def change_all(verb):
+	    multi = zk.transaction()
+	    for i in range(4000):
+	        getattr(multi, verb)(f"/queue/{i}")
+	    multi.commit()
+	    os.fsync(top)
+	top = os.open("m", os.O_RDONLY)
+	zk.create("/queue", None)
+	for _ in range(10):
+	    fds = []
+	    change_all("create")
+	    until_refused(lambda i: fds.append(os.open("m/queue", os.O_RDONLY)))
+	    change_all("delete")
+	    assert not any(map(os.listdir, fds))
+	EOF
+EOT
+
+test_expect_success 'empty directories and the files of .zkfs are refused after the reserve' - <<\EOT
+	story <<-\EOF
+	import contextlib, resource
+	resource.setrlimit(resource.RLIMIT_NOFILE, (16384, 16384))
+	os.mkdir("m/empty")
+	until_refused(lambda i: os.open(f"m/big/{i}", os.O_RDONLY))
+	for path in "m/empty", "m/.zkfs", "m/.zkfs/status":
+	    with contextlib.ExitStack() as stack:
+	        try:
+	            while True:
+	                stack.callback(os.close, os.open(path, os.O_RDONLY))
+	        except OSError as error:
+	            assert error.errno == errno.ENOMEM, error
+	EOF
+EOT
+
 for path in 'stale/big/{i}' stale/long 'at/0s/big/{i}' at/0s/long
 do
 	test_expect_success "so is what an open .zkfs/$path keeps" - <<-\EOT

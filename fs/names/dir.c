@@ -72,8 +72,14 @@ struct opendir {
 	struct fuse_file_info fi;
 };
 
-static void give_stream(struct request *request, struct stream *stream, struct fuse_file_info *fi)
+static void give_stream(struct request *request, struct stream *stream, struct fuse_file_info *fi,
+			int error)
 {
+	if (error) {
+		request_reply_error(request, error);
+		stream_release(stream);
+		return;
+	}
 	fi->fh = (uintptr_t)stream;
 	stream_set_listing(stream, true);
 	if (!request_reply_open(request, fi))
@@ -88,13 +94,9 @@ static void on_opened(void *data, int32_t code, int error, struct znode *znode)
 
 	if (!error)
 		error = stream_take_znode(stream, znode);
-	if (error) {
-		request_reply_error(request, error);
-		stream_release(stream);
-	} else {
+	if (!error)
 		ahead_opendir(stream->fs, znode);
-		give_stream(request, stream, &opendir->fi);
-	}
+	give_stream(request, stream, &opendir->fi, error);
 	request_drop(request);
 	free(opendir);
 }
@@ -110,8 +112,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 	}
 	stream = stream_new(request->fs, dir);
 	if (dir->kind != NODE_DIR) {
-		stream_take_virtual(stream);
-		give_stream(request, stream, fi);
+		give_stream(request, stream, fi, stream_take_virtual(stream));
 		return;
 	}
 	opendir = mem_alloc(sizeof(*opendir));

@@ -11,12 +11,16 @@
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
+/* The dots, .data, and a few unborn files or those of .zkfs. */
+enum { EXTRA_COUNT = 16 };
+
 static void drop_entries(struct stream *stream)
 {
 	for (size_t i = 0; i < stream->count; i++)
 		free(stream->entries[i].name);
-	budget_count(&stream->fs->budget, &stream->size, 0);
-	stream->count = 0;
+	free(stream->entries);
+	stream->entries = NULL;
+	stream->count = stream->capacity = 0;
 	stream->asked = 0;
 	stream->error = 0;
 	stream->has_moved = false;
@@ -27,7 +31,7 @@ void stream_free(struct stream *stream)
 {
 	list_remove(&stream->link);
 	drop_entries(stream);
-	free(stream->entries);
+	budget_count(&stream->fs->budget, &stream->size, 0);
 	node_drop(stream->fs, stream->dir);
 	free(stream);
 }
@@ -78,7 +82,7 @@ static struct entry *add_entry(struct stream *stream, char *name)
 	struct entry *entry;
 
 	if (stream->count == stream->capacity) {
-		stream->capacity = stream->capacity ? 2 * stream->capacity : 64;
+		stream->capacity += stream->capacity / 8 + 1;
 		stream->entries =
 			mem_realloc(stream->entries, stream->capacity * sizeof(*stream->entries));
 	}
@@ -157,19 +161,31 @@ static void take_children(struct stream *stream, const struct znode *znode)
 			add_entry(stream, bytes_dup(name))->is_znode = true;
 }
 
-int stream_take_znode(struct stream *stream, const struct znode *znode)
+/* Empty the snapshot, and make space for that many entries. Returns 0 or ENOMEM. */
+static int begin_snapshot(struct stream *stream, size_t count, size_t names_size)
 {
-	size_t size = bytes_size(znode->children.encoded) +
-		      (size_t)znode->stat.num_children * (sizeof(struct entry) + mem_cost(0));
+	size_t size = sizeof(*stream) + names_size + count * (sizeof(struct entry) + mem_cost(0));
 	int error = size > stream->size ? budget_admit(&stream->fs->budget, size) : 0;
 
 	if (error)
 		return error;
 	drop_entries(stream);
 	budget_count(&stream->fs->budget, &stream->size, size);
+	stream->entries = mem_alloc(count * sizeof(*stream->entries));
+	stream->capacity = count;
+	take_dots(stream);
+	return 0;
+}
+
+int stream_take_znode(struct stream *stream, const struct znode *znode)
+{
+	int error = begin_snapshot(stream, (size_t)znode->stat.num_children + EXTRA_COUNT,
+				   bytes_size(znode->children.encoded));
+
+	if (error)
+		return error;
 	stream->stat = znode->stat;
 	stream->has_unborn = file_unborn_first(stream->dir);
-	take_dots(stream);
 	if (znode->stat.data_length > 0)
 		add_known(stream, ".data", S_IFREG, ino_of_kind(stream, NODE_DATA));
 	take_unborn(stream);
@@ -185,14 +201,15 @@ static uint64_t ino_in_zkfs(const struct stream *stream, const struct zkfs_entry
 					     : ino_of_kind(stream, entry->kind);
 }
 
-void stream_take_virtual(struct stream *stream)
+int stream_take_virtual(struct stream *stream)
 {
-	drop_entries(stream);
-	take_dots(stream);
-	if (stream->dir->kind != NODE_ZKFS)
-		return;
+	int error = begin_snapshot(stream, EXTRA_COUNT, 0);
+
+	if (error || stream->dir->kind != NODE_ZKFS)
+		return error;
 	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
 		add_known(stream, entry->name, entry->type, ino_in_zkfs(stream, entry));
+	return 0;
 }
 
 bool stream_is_up_to_date(const struct stream *stream, const struct zk_stat *stat)

@@ -22,7 +22,7 @@ struct stream {
 	struct entry *entries;
 	size_t count;
 	size_t capacity;
-	size_t size;  /* of the entries, as counted in fs->budget */
+	size_t size;  /* as counted in fs->budget */
 	size_t asked; /* the entries before this one are asked for, or known */
 	size_t asking;
 	unsigned generation; /* of the snapshot */
@@ -51,7 +51,7 @@ void stream_set_listing(struct stream *stream, bool is_listing);
 /* Replace the snapshot by the children of a znode. Returns 0 or ENOMEM. */
 int stream_take_znode(struct stream *stream, const struct znode *znode);
 /* The same for .zkfs and for a mode directory. */
-void stream_take_virtual(struct stream *stream);
+int stream_take_virtual(struct stream *stream);
 bool stream_is_up_to_date(const struct stream *stream, const struct zk_stat *stat);
 
 /* Return an entry's current path: the directory may have been renamed through this mount. */

@@ -22,6 +22,9 @@
 
 enum { LINE_SIZE_MAX = 4096, STATUS_SIZE_MAX = 256 << 10 };
 
+/* An open file counts as this much memory besides its queue, for its text or its survey. */
+enum { OPENED_COST = 8192 };
+
 /* An open file. text is that of status, once printed; or the events that have not been read. */
 struct opened {
 	struct list link; /* in virtual->opened */
@@ -228,7 +231,7 @@ static void add_line(struct opened *opened, struct bytes line)
 		return;
 	}
 	buf_append(&opened->text, line.data, bytes_size(line));
-	budget_count(budget, &opened->counted_size, opened->text.capacity);
+	budget_count(budget, &opened->counted_size, OPENED_COST + opened->text.capacity);
 }
 
 static bool answer_events(void *data, const struct reading *reading)
@@ -371,14 +374,18 @@ static void begin_content(struct opened *opened, const struct request *request)
 
 void virtual_open(struct request *request, struct node *node, struct fuse_file_info *fi)
 {
+	bool writes = (fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC);
 	struct fs *fs = request->fs;
+	/* The status is admitted as a small file, because it explains why others are refused. */
+	int error = writes ? EACCES : budget_admit(&fs->budget, 0);
 	struct opened *opened;
 
-	if ((fi->flags & O_ACCMODE) != O_RDONLY || (fi->flags & O_TRUNC)) {
-		request_reply_error(request, EACCES);
+	if (error) {
+		request_reply_error(request, error);
 		return;
 	}
 	opened = mem_zalloc(sizeof(*opened));
+	budget_count(&fs->budget, &opened->counted_size, OPENED_COST);
 	opened->fs = fs;
 	opened->kind = node->kind;
 	list_init(&opened->link);
