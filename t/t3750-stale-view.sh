@@ -32,6 +32,16 @@ test_expect_success 'each finished change is visible at once' - <<\EOT
 	done
 EOT
 
+test_expect_success 'each listing of an open directory is current' - <<\EOT
+	mkdir a/listed && "$PYTHON" - $view/listed <<-\END
+	import os, sys
+	directory = os.open(sys.argv[1], os.O_RDONLY)
+	for names in ["1"], ["1", "2"]:
+	    os.mkdir("a/listed/" + names[-1])
+	    assert sorted(os.listdir(directory)) == names
+	END
+EOT
+
 test_expect_success 'a descriptor keeps its value, and readers of a busy file get whole values' - <<\EOT
 	echo first >a/d/f && exec 8<$view/d/f && test_when_finished 'exec 8<&-' &&
 	echo the second >a/d/f && test_equal 'the second' "$(cat $view/d/f)" &&

@@ -304,18 +304,64 @@ static void add_names(struct page *page, struct at_handle *handle, off_t offset)
 	}
 }
 
+struct listing_call {
+	struct at_handle *handle;
+	size_t size;
+	off_t offset;
+	bool is_plus;
+};
+
+static void give_page(struct request *request, const struct listing_call *call)
+{
+	struct page page = {.fuse = request->fuse,
+			    .is_plus = call->is_plus,
+			    .bytes = mem_alloc(call->size),
+			    .size_max = call->size};
+
+	add_fixed_entries(&page, call->handle->old, call->offset);
+	if (call->handle->bytes)
+		add_names(&page, call->handle, call->offset);
+	request_reply_data(request, page.bytes, page.size);
+	free(page.bytes);
+}
+
+static int take_names(struct at_handle *handle, struct value *names)
+{
+	struct budget *budget = &handle->old->past->fs->budget;
+	bool grows = cost_of(names) > cost_of(handle->bytes);
+	int error = grows ? budget_admit(budget, cost_of(names)) : 0;
+
+	if (error)
+		return error;
+	budget->open_size += cost_of(names) - cost_of(handle->bytes);
+	value_drop(handle->bytes);
+	handle->bytes = names ? value_hold(names) : NULL;
+	handle->place = 0;
+	return 0;
+}
+
+/* The handle may have been released if the caller was interrupted. */
+static void on_rewound(struct request *request, struct old *dir, void *data, int error)
+{
+	struct listing_call *call = data;
+
+	if (!error && !request->answered)
+		error = take_names(call->handle, dir->names);
+	if (error || request->answered)
+		request_reply_error(request, error);
+	else
+		give_page(request, call);
+	free(call);
+}
+
 void at_readdir(struct request *request, const struct fuse_file_info *fi, size_t size, off_t offset,
 		bool is_plus)
 {
-	struct at_handle *handle = handle_of(fi);
-	struct page page = {.fuse = request->fuse,
-			    .is_plus = is_plus,
-			    .bytes = mem_alloc(size),
-			    .size_max = size};
+	struct listing_call call = {handle_of(fi), size, offset, is_plus};
+	struct old *dir = call.handle->old;
 
-	add_fixed_entries(&page, handle->old, offset);
-	if (handle->bytes)
-		add_names(&page, handle, offset);
-	request_reply_data(request, page.bytes, page.size);
-	free(page.bytes);
+	if (offset == 0 && old_is_latest(dir) && dir->kind == OLD_ZNODE)
+		visit_old(request, dir, 0, OLD_NAMES, on_rewound, mem_dup(&call, sizeof(call)));
+	else
+		give_page(request, &call);
 }
