@@ -30,6 +30,7 @@ struct gate {
 	struct list waiters; /* oldest first */
 	uint64_t ask_count;
 	bool is_listening; /* The server reports the changes that no event does. */
+	bool has_declined; /* The last sync has asked for no lease. */
 	bool awaits_dirs;  /* The reads that follow the last sync are in flight. */
 };
 
@@ -131,13 +132,14 @@ static void on_synced(const struct zk_reply *reply, void *data)
 		fail(gate, reply_errno(reply));
 		return;
 	}
-	grant = zk_lease_grant_read(reply->body);
+	grant = gate->has_declined ? ZK_LEASE_DENIED : zk_lease_grant_read(reply->body);
 	zk_read_lease_take(&fs->fresh.lease, grant);
 	if (grant == ZK_LEASE_GRANTED)
 		fs->fresh.cached_until_ms = fs->fresh.lease.until_ms;
 	if (grant != ZK_LEASE_UNSUPPORTED && !gate->is_listening)
 		sync_forget_acls(fs);
-	gate->is_listening = grant != ZK_LEASE_UNSUPPORTED;
+	if (!gate->has_declined)
+		gate->is_listening = grant != ZK_LEASE_UNSUPPORTED;
 	release_covered(gate);
 }
 
@@ -187,8 +189,9 @@ static void ask(struct gate *gate)
 	int error;
 
 	gate->ask_count++;
+	gate->has_declined = fs->fresh.is_declining && gate->is_listening;
 	zk_read_lease_ask(&fs->fresh.lease, fresh_now_ms());
-	zk_request_sync(&sync, bytes_of_text(ZK_READ_LEASE_PATH));
+	zk_request_sync(&sync, bytes_of_text(gate->has_declined ? "/" : ZK_READ_LEASE_PATH));
 	error = client_submit(fs->client, &sync, on_synced, gate, NULL);
 	if (error) {
 		fail(gate, -error);

@@ -12,14 +12,14 @@ enum {
 	EVENTS_SIZE_MAX = 64 << 20,
 };
 
-enum state { IDLE, SCOUTING, MOVING, BRIDGING };
+enum state { IDLE, SCOUTING, DECLINING, MOVING, BRIDGING };
 
 struct home {
 	struct fs *fs;
 	struct client_options options;
 	struct zk_client_callbacks mount;
 	enum state state;
-	uv_timer_t timer; /* it ends IDLE or BRIDGING */
+	uv_timer_t timer; /* it ends IDLE, DECLINING or BRIDGING */
 	msec_t pause_ms;
 	struct client *scout; /* in IDLE it is closing, or NULL */
 	struct buf events;    /* the zxid and the record of each event of the scout */
@@ -37,6 +37,7 @@ static void set_timer(struct home *home, msec_t delay_ms)
 static void end_try(struct home *home)
 {
 	home->state = IDLE;
+	home->fs->fresh.is_declining = false;
 	client_hold_input(home->fs->client, false);
 	if (home->scout)
 		client_close(home->scout);
@@ -60,7 +61,7 @@ static void on_scout_state(enum zk_client_state state, bool new_session, void *d
 
 	if (state == ZK_CLIENT_CONNECTED || home->state == IDLE)
 		return;
-	if (home->state == SCOUTING)
+	if (home->state < MOVING)
 		end_try(home);
 	else
 		give_up_events(home);
@@ -77,14 +78,10 @@ static void on_scout_event(const struct zk_client_event *event, void *data)
 	zk_watcher_event_write(&home->events, &record);
 }
 
-static void on_scouted(const struct zk_reply *reply, void *data)
+static void begin_moving(struct home *home)
 {
-	struct home *home = data;
-
-	if (home->state != SCOUTING)
-		return;
 	/* An interrupted comparison would repeat its events. */
-	if (reply_errno(reply) || change_is_comparing(home->fs)) {
+	if (change_is_comparing(home->fs)) {
 		end_try(home);
 		return;
 	}
@@ -96,6 +93,22 @@ static void on_scouted(const struct zk_reply *reply, void *data)
 	/* Servers do report what one-shot watches have missed. */
 	if (!home->fs->znodes.watched)
 		end_try(home);
+}
+
+static void on_scouted(const struct zk_reply *reply, void *data)
+{
+	struct home *home = data;
+	struct fresh *fresh = &home->fs->fresh;
+
+	if (home->state != SCOUTING)
+		return;
+	if (reply_errno(reply)) {
+		end_try(home);
+		return;
+	}
+	home->state = DECLINING;
+	fresh->is_declining = true;
+	set_timer(home, msec_max(0, fresh->lease.asked_ms + ZK_READ_LEASE_MS - fresh_now_ms()));
 }
 
 static void begin_scouting(struct home *home)
@@ -162,6 +175,10 @@ static void on_timer(uv_timer_t *timer)
 
 	if (home->state == BRIDGING) {
 		give_up_events(home);
+		return;
+	}
+	if (home->state == DECLINING) {
+		begin_moving(home);
 		return;
 	}
 	client_free(home->scout);

@@ -11,10 +11,11 @@
  * session, the scout, goes first. It proves that the own server has a quorum and accepts the
  * mount's login, and it records the events during the move:
  *
- *	SCOUTING  the scout connects, and sets its watch
- *	MOVING    the session syncs, leaves at one zxid, and has its watch again at a later one
- *	BRIDGING  the session's input is held until the scout has synced; the mount then gets the
- *	          scout's events between those two zxids
+ *	SCOUTING   the scout connects, and sets its watch
+ *	DECLINING  the mount lets its read lease expire, for which writers would otherwise wait
+ *	MOVING     the session syncs, leaves at one zxid, and has its watch again at a later one
+ *	BRIDGING   the session's input is held until the scout has synced; the mount then gets the
+ *	           scout's events between those two zxids
  *
  * If a server fails meanwhile, the move is an ordinary lost connection (fs/events/compare.h).
  */

@@ -2,6 +2,8 @@
 test_description='the mount of a node returns to its own server'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
+. "$srcdir/t/lib/fresh.sh"
+. "$srcdir/t/lib/status.sh"
 test_skip_file_without FUSE,INOTIFYWAIT
 
 is_at () {
@@ -51,6 +53,16 @@ test_expect_success 'the move fails no call, and loses no lock and no event' - <
 	done &&
 	test_status 1 flock -n other/locked true &&
 	test_equal x "$(cat <&9)" && exec 9<&-
+EOT
+
+test_expect_success 'a mount that reads leaves no lease for which a writer must wait' - <<\EOT
+	send_away && keep_reading node/locked && wait_for 10 'has_lease node locked' &&
+	echo x >other/written && waits=$(long_waits 2 3) &&
+	rm stop && test_when_finished 'touch stop' &&
+	{ churn other/theirs >theirs & writer=$!; } &&
+	mv saved.cfg 1/zoo.cfg && wait_for 60 'is_at 1' &&
+	echo x >other/written && touch stop && wait "$writer" &&
+	test_equal "$waits" "$(long_waits 2 3)"
 EOT
 
 test_expect_success 'one-shot watches move too' - <<\EOT

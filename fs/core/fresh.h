@@ -22,6 +22,7 @@ struct fs;
 struct fresh {
 	struct zk_read_lease lease;
 	bool has_ended;         /* The session is being closed, which gives the lease back. */
+	bool is_declining;      /* The session will move, so it syncs without asking for a lease. */
 	msec_t cached_until_ms; /* The kernel may have names from a lease until then. */
 	struct list answers;    /* They wait for the barrier, oldest first. */
 	struct loop_hook hook;

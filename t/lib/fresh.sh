@@ -38,6 +38,14 @@ metric () {
 	four_letters mntr "$@" | awk -v name="zk_$metric_name" '$1 == name { sum += $2 } END { print sum }'
 }
 
+# long_waits SERVER...: how often they have logged a long wait for the end of a lease.
+long_waits () {
+	for long_server
+	do
+		sed -n 's/.*a write has waited \([0-9]*\) ms.*/\1/p' "$long_server/log"
+	done | count_slow 300
+}
+
 # count_slow MILLISECONDS: how many of the times on standard input are longer.
 count_slow () {
 	awk -v limit="$1" '$1 > limit { count++ } END { print count + 0 }'
