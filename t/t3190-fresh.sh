@@ -200,8 +200,10 @@ EOT
 test_expect_success LEASES 'a frozen reader delays one write, and no lock or plain client' - <<\EOT
 	mount_for_now c && : >a/lock && timeouts=$(metric read_lease_timeouts server) &&
 	test_when_finished "kill -s CONT $(mount_pid c)" &&
-	zk run "$(mount_pid c)" <<-\EOF &&
+	zk run "$(mount_pid c)" "$server_addr/chroot" <<-\EOF &&
 	import concurrent.futures, fcntl, os, pathlib, signal, time
+	chrooted = type(zk)(args[1])
+	chrooted.start()
 	lock = open("a/lock")
 	pathlib.Path("c/f").read_text()
 	os.kill(int(args[0]), signal.SIGSTOP)
@@ -212,10 +214,11 @@ test_expect_success LEASES 'a frozen reader delays one write, and no lock or pla
 	fcntl.flock(lock, fcntl.LOCK_UN)
 	zk.set("/f", b"plain\n")
 	barrier = zk.sync_async("/zookeeper/visible")
+	below_chroot = chrooted.sync_async("/zookeeper/visible")
 	later = zk.set_async("/f", b"after the barrier\n")
 	time.sleep(0.05)
-	assert not write.done() and not barrier.ready()
-	write.result(10), barrier.get(10), later.get(10)
+	assert not write.done() and not barrier.ready() and not below_chroot.ready()
+	write.result(10), barrier.get(10), below_chroot.get(10), later.get(10)
 	EOF
 	test_equal 0 "$(fresh writes 5 a/f | count_slow 500)" &&
 	test_equal $((timeouts + 1)) "$(metric read_lease_timeouts server)"

@@ -65,6 +65,27 @@ test_expect_success 'a killed leader whose mount is idle delays no write' '
 	start_member zkfsd 2 && mount_zkfs m2 "" "$(address_of 2)"
 '
 
+# stop_beside_writer COMMAND: it ends a follower whose mount reads, while another one's mount writes.
+stop_beside_writer () {
+	ended=$(a_follower) && writer=$(all_but "$ended" | grep -vx -e "$(leader)" -e 4) &&
+	keep_reading "m$ended/f" && keep_reading "m$writer/f" &&
+	waits=$(long_waits "$(leader)") && rm -f stop && : >written &&
+	{ until test -e stop; do echo x >"m$writer/f" && echo >>written; done & writing=$!; } &&
+	test_when_finished 'touch stop' && wait_for 10 'test -s written' &&
+	wait_for 10 "has_lease m$ended f" &&
+	"$1" "$ended" && echo last >"m$writer/g" && touch stop && wait "$writing" &&
+	waits=$(($(long_waits "$(leader)") - waits)) &&
+	start_member zkfsd "$ended"
+}
+
+test_expect_success 'a killed follower whose mount reads delays a write, and the leader logs that' '
+	stop_beside_writer kill_member && test_equal 1 "$waits"
+'
+
+test_expect_success 'a follower that is stopped revokes its leases first, and delays no write' '
+	stop_beside_writer stop_member && test_equal 0 "$waits"
+'
+
 test_expect_success 'the reader of a frozen follower misses nothing, and delays one write' '
 	frozen=$(a_follower) && writer=$(leader) && pid=$(cat "$frozen/pid") &&
 	echo old >m$writer/f && test_when_finished "kill -s CONT $pid" &&

@@ -43,6 +43,9 @@ enum {
 	/* The loop was held up if it does what was due by such a part of a tick too late. */
 	LATE_SHARE = 4,
 	LATE_TURNS = 3,
+	/* A stop waits for the holders of read leases, and then for its report to arrive. */
+	REVOKE_WAIT_MS = 250,
+	REVOKE_REPORT_MS = 20,
 };
 
 /* The driver, its parts, and the fields that only this file uses are one allocation. */
@@ -70,6 +73,7 @@ struct whole {
 	msec_t timer_ms;  /* The timer is set to this time. */
 	msec_t due_ms;    /* The next turn was due at this time. */
 	int late_turns;   /* So many turns will only read the sockets, as the loop was late. */
+	msec_t revoke_ms; /* A stop waits for the end of the read leases until then; or 0. */
 	msec_t stop_ms;   /* The server stops at this time at the latest; or 0. */
 };
 
@@ -179,6 +183,12 @@ static void on_timer(uv_timer_t *timer)
 		whole_of(driver)->late_turns--;
 }
 
+static bool is_revoking(struct driver *driver)
+{
+	return driver->state == DRIVER_SERVING && whole_of(driver)->revoke_ms != 0 &&
+	       whole_of(driver)->stop_ms == 0;
+}
+
 static bool is_lingering(struct driver *driver)
 {
 	return driver->state == DRIVER_SERVING && whole_of(driver)->stop_ms != 0;
@@ -203,6 +213,8 @@ static void set_timer(struct driver *driver)
 		due_ms = msec_min(due_ms, driver->budget->trim.due_ms);
 	if (driver->wrong_tree->retry_ms != 0)
 		due_ms = msec_min(due_ms, driver->wrong_tree->retry_ms);
+	if (is_revoking(driver))
+		due_ms = msec_min(due_ms, whole_of(driver)->revoke_ms);
 	if (is_lingering(driver))
 		due_ms = msec_min(due_ms, whole_of(driver)->stop_ms);
 	if (driver_move_due_ms(driver) != 0)
@@ -268,6 +280,33 @@ static void begin_stop(struct driver *driver)
 	remove_address(driver); /* It comes last, because it may block. */
 }
 
+static void begin_lingering(struct driver *driver)
+{
+	whole_of(driver)->stop_ms = loop_now_ms(driver->loop) + ZAB_FAREWELL_MS;
+	if (is_lingering(driver))
+		begin_stop(driver);
+}
+
+/* Return whether a lease is left. */
+static bool end_read_leases(struct driver *driver)
+{
+	bool has_some = replica_end_read_leases(driver->replica);
+
+	driver_pump(driver);
+	return has_some;
+}
+
+static void tend_revocation(struct driver *driver)
+{
+	struct whole *whole = whole_of(driver);
+	msec_t now_ms = loop_now_ms(driver->loop);
+
+	if (now_ms >= whole->revoke_ms)
+		begin_lingering(driver);
+	else if (!end_read_leases(driver))
+		whole->revoke_ms = msec_min(whole->revoke_ms, now_ms + REVOKE_REPORT_MS);
+}
+
 static void finish_stop(struct driver *driver)
 {
 	if (!is_all_written(driver))
@@ -288,7 +327,9 @@ static void run_turn(struct loop_hook *hook)
 	driver_tend_checkup(driver);
 	driver_update_clients(driver);
 	driver_warn_of_slow_disk(driver);
-	if (is_lingering(driver))
+	if (is_revoking(driver))
+		tend_revocation(driver);
+	else if (is_lingering(driver))
 		begin_stop(driver);
 	driver_update_intake(driver, whole_of(driver)->late_turns > 0 || is_lingering(driver) ||
 					     driver->disk->awaits_commits);
@@ -599,11 +640,14 @@ int driver_open(struct loop *loop, const struct config *config, struct driver **
 
 void driver_stop(struct driver *driver)
 {
-	if (driver->state != DRIVER_SERVING || is_lingering(driver))
+	if (driver->state != DRIVER_SERVING || is_revoking(driver) || is_lingering(driver))
 		return;
 	log_info("node", "stops");
-	whole_of(driver)->stop_ms = loop_now_ms(driver->loop) + ZAB_FAREWELL_MS;
-	begin_stop(driver);
+	driver_enter(driver);
+	if (end_read_leases(driver))
+		whole_of(driver)->revoke_ms = loop_now_ms(driver->loop) + REVOKE_WAIT_MS;
+	else
+		begin_lingering(driver);
 }
 
 int driver_close(struct driver *driver)

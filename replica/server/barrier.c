@@ -92,16 +92,18 @@ static void advance(struct server *server)
 	msec_t review_ms = msec_min(holders_expire(server), sides_expire(server));
 	zxid_t wanted = all_wanted(server);
 	zxid_t confirmed;
+	bool has_progress;
 
-	if (wanted != 0)
+	if (wanted != 0 || server->config.readers->is_ending)
 		holders_recall(server, wanted);
 	confirmed = sides_exchange(server, writers_wanted(server), holders_confirmed(server));
 	review_ms = msec_min(review_ms, tell_writers(server, confirmed));
-	if (!readers->is_awaited || confirmed > readers->confirmed) {
-		if (confirmed > readers->confirmed && wanted <= role_applied(server))
-			count_timeout(server);
+	/* The writer's own side is not asked, so its demand can be met while confirmed stays. */
+	has_progress = confirmed > readers->confirmed || all_wanted(server) < wanted;
+	if (has_progress && wanted <= role_applied(server))
+		count_timeout(server);
+	if (has_progress || !readers->is_awaited)
 		readers->awaited_ms = server->now_ms;
-	}
 	readers->confirmed = confirmed;
 	readers->is_awaited = all_wanted(server) != 0;
 	readers->review_ms = review_ms;
@@ -143,6 +145,14 @@ void barrier_end_role(struct server *server)
 {
 	if (server->readers.sides)
 		sides_end_role(server);
+}
+
+bool server_revoke_read_leases(struct server *server)
+{
+	action_begin_event(server);
+	if (server->readers.sides)
+		advance(server);
+	return !list_is_empty(&server->readers.holders);
 }
 
 /* ---- other servers ---- */
@@ -194,17 +204,24 @@ void barrier_after_apply(struct server *server, const struct txn *txn)
 
 /* ---- a client's requests ---- */
 
-static bool is_sync_of(const struct client_request *request, const char *path)
+/* The path is null for another request. */
+static struct bytes path_of_sync(const struct client_request *request)
 {
 	struct zk_path_record record;
 	struct jute_reader reader;
 
 	if (request->opcode != ZK_OP_SYNC)
-		return false;
+		return BYTES_NULL;
 	jute_reader_init(&reader, request->body.data, bytes_size(request->body),
 			 bytes_size(request->body));
 	zk_path_record_read(&reader, &record);
-	return !reader.error && bytes_equal_text(record.path, path);
+	return reader.error ? BYTES_NULL : record.path;
+}
+
+/* A client with a chroot puts that before the path. */
+static bool is_barrier(const struct client_request *request)
+{
+	return bytes_ends_with(path_of_sync(request), bytes_of_text(ZK_BARRIER_PATH));
 }
 
 bool barrier_take_sync(struct server *server, struct connection *connection,
@@ -212,11 +229,12 @@ bool barrier_take_sync(struct server *server, struct connection *connection,
 {
 	if (!server->readers.sides)
 		return false;
-	if (is_sync_of(request, ZK_READ_LEASE_PATH) && !sides_are_mixed(server)) {
+	if (bytes_equal_text(path_of_sync(request), ZK_READ_LEASE_PATH) &&
+	    !sides_are_mixed(server)) {
 		sides_note_request(server, holders_ask(server, connection, request->xid));
 		advance(server);
 	}
-	if (!is_sync_of(request, ZK_BARRIER_PATH))
+	if (!is_barrier(request))
 		return false;
 	connection->visibility.sync_count++;
 	return true;
@@ -227,7 +245,7 @@ bool barrier_passes(struct server *server, struct connection *connection,
 {
 	struct writer *writer = &connection->visibility;
 
-	if (writer->sync_count == 0 || !is_sync_of(request, ZK_BARRIER_PATH))
+	if (writer->sync_count == 0 || !is_barrier(request))
 		return true;
 	if (!writer->is_sync_waiting) {
 		writer->is_sync_waiting = true;

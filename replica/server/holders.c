@@ -48,6 +48,8 @@ static bool sees_writes(const struct server *server, const struct holder *holder
 
 static bool is_denied(const struct server *server, const struct holder *holder)
 {
+	if (server->config.readers->is_ending)
+		return true;
 	if (holder->recall.is_asked && server->now_ms - holder->recall.asked_ms >= ZK_READ_LEASE_MS)
 		return true;
 	return server->now_ms < holder->denied_until_ms && is_slow(server, holder) &&
@@ -64,15 +66,20 @@ static void send_recall(struct server *server, struct holder *holder, enum zk_le
 
 static void revoke_lease(struct server *server, struct holder *holder)
 {
+	holder->is_revoked = true;
+	holder->is_asking = false;
+	send_recall(server, holder, ZK_LEASE_REVOKE);
+}
+
+static void revoke_slow_lease(struct server *server, struct holder *holder)
+{
 	metrics_count(server->config.metrics, METRIC_READ_LEASE_REVOCATIONS, 1);
 	action_log(server, LOG_LEVEL_DEBUG,
 		   "session 0x%llx: revoking its read lease, because %s is slow",
 		   (unsigned long long)connection_of(holder)->session_id,
 		   server->readers.is_lagging ? "this server" : "the client");
-	holder->is_revoked = true;
-	holder->is_asking = false;
 	holder->denied_until_ms = server->now_ms + DENIAL_MAX_MS;
-	send_recall(server, holder, ZK_LEASE_REVOKE);
+	revoke_lease(server, holder);
 }
 
 /* ---- a lease ---- */
@@ -223,8 +230,10 @@ void holders_recall(struct server *server, zxid_t wanted)
 
 		if (holder->recall.is_asked)
 			continue;
-		if (is_slow(server, holder) && (may_hide || server->readers.is_lagging))
+		if (server->config.readers->is_ending)
 			revoke_lease(server, holder);
+		else if (is_slow(server, holder) && (may_hide || server->readers.is_lagging))
+			revoke_slow_lease(server, holder);
 		else if (may_hide)
 			send_recall(server, holder, ZK_LEASE_RECALL);
 	}

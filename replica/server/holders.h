@@ -35,7 +35,7 @@ void holders_note_withheld(struct server *server, struct connection *connection,
 /* A setACL of the path is about to be applied. */
 void holders_note_acl(struct server *server, zxid_t zxid, struct bytes path);
 
-/* Recall the leases that may hide a write up to that zxid. */
+/* Recall the leases that may hide a write up to that zxid, or revoke all before a stop. */
 void holders_recall(struct server *server, zxid_t wanted);
 /* Forget the leases that have ended. Return when the next one ends, or INT64_MAX. */
 msec_t holders_expire(struct server *server);

@@ -97,6 +97,8 @@ struct readers_memory {
 	bool has_knowing_leader; /* The leader, or observer master, of this role knows them. */
 	bool is_informed;        /* It has said which servers have holders, or grants no leases. */
 
+	bool is_ending; /* The process will stop, so it revokes all leases, and grants none. */
+
 	bool was_member;         /* An earlier role of this process had a quorum. */
 	msec_t new_until_ms;     /* The previous process may have holders. */
 	msec_t orphans_until_ms; /* This one has holders that it can't reach. */

@@ -97,6 +97,12 @@ void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms);
 void replica_tick(struct replica *replica, msec_t now_ms, msec_t wall_ms);
 msec_t replica_next_tick_ms(const struct replica *replica);
 
+/*
+ * The process will stop. Revoke the read leases of its clients, for whose end writers would have to
+ * wait, and grant no more. Return whether one has not ended yet; call it again to find out.
+ */
+bool replica_end_read_leases(struct replica *replica);
+
 /* ---- events: clients (server.h). While nothing is served, a connection's first frame closes it.
  * ---- */
 

@@ -60,3 +60,9 @@ void replica_note_members_for_readers(struct replica *replica)
 		replica->readers.blind_until_ms = replica->now_ms + ZK_READ_LEASE_MS;
 	replica->readers_members = version;
 }
+
+bool replica_end_read_leases(struct replica *replica)
+{
+	replica->readers.is_ending = true;
+	return replica->server && server_revoke_read_leases(replica->server);
+}

@@ -371,6 +371,9 @@ void server_learner_closed(struct server *server, zab_link_t link);
  */
 int server_readers_note(struct server *server, zab_link_t link, int64_t sid, struct bytes data);
 
+/* Call it once config.readers->is_ending is set. Return whether a lease has not ended yet. */
+bool server_revoke_read_leases(struct server *server);
+
 /* ---- events of a learner: what its leader sends ---- */
 
 /* A committed transaction, the next one: apply it, answer who asked for it. It must decode. */

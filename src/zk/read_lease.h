@@ -32,8 +32,9 @@
  * holders, dead servers and lost messages. It needs only that the rates of the clocks differ by
  * less than a tenth, which is the part of a lease that its holder does not use.
  *
- * A plain client can wait at the same barrier, with a sync of ZK_BARRIER_PATH. A holder must not:
- * its later requests wait for that sync, and the server may then stop reading its confirmations.
+ * A plain client can wait at the same barrier, with a sync of ZK_BARRIER_PATH, also below a chroot.
+ * A holder must not: its later requests wait for that sync, and the server may then stop reading
+ * its confirmations.
  *
  * Notes have the xid ZK_XID_LEASE_NOTE, and overtake all requests and replies: otherwise two
  * writers that hold leases would wait for each other.
