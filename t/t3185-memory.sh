@@ -258,8 +258,12 @@ test_expect_success 'entries that inodes pin leave some of the cache for values'
 	test $(($(packets_received) - before)) -lt 50
 EOT
 
+# With one-shot watches, the kernel may forget inodes before the mount hears of their deletion. Their
+# records then touch every page of a fixed table of 3,700 KiB (fs/events/change_forgotten.c).
 for options in rw noinotify watch=nodes
 do
+	kept_kib=5000
+	test "$options" != watch=nodes || kept_kib=8700
 	test_expect_success OWN_MEMORY "$options: the memory returns when the tree is deleted" - <<-\EOT
 		fresh_mount "$options,timeout=30" &&
 		before=$(heap_kib) &&
@@ -269,7 +273,7 @@ do
 		"$builddir/zkcli" -q -server "$server_addr" deleteall /doomed &&
 		wait_for 60 'test "$(status_of m inodes)" -lt 20' &&
 		wait_for 10 'test "$(status_of m cached_znodes)" -lt 20' &&
-		wait_for 20 'test $(($(heap_kib) - before)) -lt 5000'
+		wait_for 20 'test $(($(heap_kib) - before)) -lt $kept_kib'
 	EOT
 done
 
