@@ -47,7 +47,7 @@ test_expect_success 'a remaining process finishes under the lock, without a sign
 EOT
 
 # Its child has the same name between fork and exec, and is then counted: "(pid 42 and 1 more)".
-test_expect_success 'one that stays is stopped and named, and the status is that of the command' - <<\EOT
+test_expect_success 'one that stays is stopped and named, and fails no job if it has its own session' - <<\EOT
 	spawn a lock --grace 0.2 m1/f leave 0 && runs a && ends a 0 &&
 	test -s a/terms && ! alive "$(cat a/command)" &&
 	named="patient (pid $(cat a/command)\( and [0-9]* more\)\{0,1\})" &&

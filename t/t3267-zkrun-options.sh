@@ -49,7 +49,32 @@ test_expect_success 'it stores no key after a stop signal, or without the lock' 
 	test_equal today "$(zk get /f)"
 EOT
 
-test_expect_success 'it fails if the server refuses the key' - <<\EOT
+test_expect_success 'a job whose worker zkrun had to stop fails, and stores no key' - <<\EOT
+	for wrapper in env setsid
+	do
+		test_status 75 zkrun lock --grace 0.1 m1/f $wrapper sh -c 'sleep 300 &' &&
+		test_status 75 zkrun lock --grace 0.1 --once new m1/f $wrapper sh -c 'sleep 300 &' 2>err &&
+		test_grep 'key is not stored' err && test_equal today "$(zk get /f)" || return 1
+	done &&
+	test_status 75 zkrun lock --grace 0.1 m1/f bash -mc 'sleep 300 &' &&
+	test_status 3 zkrun lock --grace 0.1 m1/f sh -c 'sleep 300 & exit 3'
+EOT
+
+test_expect_success 'a worker that ends in time, and a daemon with its child, fail no job' - <<\EOT
+	zkrun lock --grace 60 --once worker m1/done \
+		sh -c '{ while kill -0 $$; do sleep 0.01; done; : >finished; } &' &&
+	test -e finished && test_equal worker "$(zk get /done)" && mkfifo detached &&
+	zkrun lock --grace 0.1 --once daemon m1/done \
+		sh -c 'setsid sh -c "sleep 300 & echo >detached; wait" & read -r line <detached' 2>err &&
+	test_grep 'sent SIGTERM to sh' err && test_equal daemon "$(zk get /done)"
+EOT
+
+test_expect_success 'a command that a stop signal has asked to end keeps its status' - <<\EOT
+	spawn a lock m1/f sh -c 'trap "exit 0" TERM; idle & wait' && runs a &&
+	tell a TERM && ends a 0 && test_grep 'sent SIGTERM' a/log
+EOT
+
+test_expect_success '--once fails if the server refuses the key' - <<\EOT
 	test_status 74 zkrun lock --once new m1/readable \
 		zkcli -server "$server_addr" setAcl /readable world:anyone:cdra 2>err &&
 	test_grep 'key may not be stored: Permission denied' err

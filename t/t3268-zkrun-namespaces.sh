@@ -59,6 +59,12 @@ test_expect_success HIDEPID 'a hidden daemon below a start script gets SIGTERM, 
 	flock -w 10 m2/f flock -n alive true
 EOT
 
+test_expect_success HIDEPID 'a hidden worker that zkrun has to stop fails the job' - <<\EOT
+	start a hiding hidepid=invisible lock --grace 0 m2/f \
+		sh -c 'bin/secret-sh secret.sh 0 & until test -s a/command; do sleep 0.01; done' &&
+	ends a 75 && test_grep 'SIGTERM to a hidden process' a/log
+EOT
+
 test_expect_success HIDEPID 'watch ends a hidden child of its run' - <<\EOT
 	start a hiding hidepid=invisible watch --grace 0.2 m2/f sh -c 'bin/secret-sh secret.sh 0; :' &&
 	runs a && tell a TERM && ends a 143 && test -s a/terms && ! alive "$(cat a/command)"

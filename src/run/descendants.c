@@ -130,9 +130,18 @@ static bool is_spared(const struct descendants *descendants, pid_t pid)
 	       (descendants->sweep.spares_group && getpgid(pid) == descendants->group);
 }
 
-static void signal_process(const struct descendants *descendants,
-			   const struct proc_process *process, struct roster *roster)
+static bool is_worker(const struct descendants *descendants, const struct proc_process *process)
 {
+	pid_t session = getsid(process->pid);
+
+	return !process->is_zombie &&
+	       (session == descendants->sessions[0] || session == descendants->sessions[1]);
+}
+
+static void signal_process(struct descendants *descendants, const struct proc_process *process,
+			   struct roster *roster)
+{
+	descendants->has_stopped_worker |= is_worker(descendants, process);
 	/* A setuid program may refuse the signal, and any process may have ended. */
 	if (!is_spared(descendants, process->pid) &&
 	    kill(process->pid, descendants->sweep.number) == 0 && roster && !process->is_zombie)

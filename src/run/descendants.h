@@ -10,6 +10,8 @@ struct descendants {
 	pid_t command;       /* 0: none is running */
 	pid_t group;         /* the process group that a sweep can spare */
 	bool spares_daemons; /* leave out the processes of other sessions, and their children */
+	pid_t sessions[2];   /* those of the workers (job.h): the caller's, and the command's ID */
+	bool has_stopped_worker; /* a sweep has found one */
 	/* Private: */
 	struct job_sweep sweep; /* the last one */
 	struct hidden hidden;

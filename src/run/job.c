@@ -45,10 +45,15 @@ static void decide(struct job *job, int status)
 		job->status = status;
 }
 
+static bool was_cut_short(const struct job *job)
+{
+	return job->needs_workers && job->has_stopped_worker;
+}
+
 static bool has_succeeded(const struct job *job)
 {
 	return job->status == 0 && !job->was_told_to_stop && !job->is_in_danger &&
-	       !job->was_cut_short;
+	       !was_cut_short(job);
 }
 
 static void enter_danger(struct job *job, int status, msec_t now_ms)
@@ -170,6 +175,9 @@ static void take_end_of_command(struct job *job, const struct job_event *event, 
 static void end_job(struct job *job, msec_t now_ms, struct job_orders *orders)
 {
 	const struct run_options *options = job->options;
+	bool has_failed_option =
+		job->is_in_danger &&
+		(options->once_key || (options->keeps_processes && job->has_sent_term));
 
 	job->phase = JOB_DONE;
 	if (options->once_key && has_succeeded(job)) {
@@ -178,10 +186,9 @@ static void end_job(struct job *job, msec_t now_ms, struct job_orders *orders)
 		orders->stores_key = true;
 	} else if (options->once_key && job->status == 0) {
 		orders->notice = JOB_NOTICE_KEY_NOT_STORED;
-		job->status = job->is_in_danger || job->was_cut_short ? RUN_EXIT_LOST : 0;
-	} else if (options->keeps_processes && job->status == 0 && job->was_cut_short) {
-		job->status = RUN_EXIT_LOST;
 	}
+	if (job->status == 0 && (was_cut_short(job) || has_failed_option))
+		job->status = RUN_EXIT_LOST;
 }
 
 static bool leaves_processes(const struct job *job)
@@ -196,6 +203,7 @@ static void begin_draining(struct job *job, msec_t now_ms, struct job_orders *or
 	msec_t grace_end_ms = now_ms + grace_ms(job);
 
 	job->phase = JOB_DRAINING;
+	job->needs_workers = !job->was_told_to_stop;
 	if (leaves_processes(job))
 		end_job(job, now_ms, orders);
 	else if (job->was_told_to_stop || job->was_killed || job->is_mount_stopping)
@@ -219,7 +227,6 @@ static void send_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 	};
 	if (!orders->sweep.spares_command)
 		job->reaper_term_ms = JOB_LONG_AGO;
-	job->was_cut_short = job->is_in_danger || job->is_mount_stopping;
 	job->has_sent_term = !orders->sweep.spares_group || job->is_mount_stopping;
 	if (job->has_sent_term)
 		return;
@@ -242,7 +249,9 @@ static void send_kill(struct job *job, msec_t now_ms, struct job_orders *orders)
 		return;
 	orders->notice = JOB_NOTICE_SURVIVOR;
 	orders->reports_status = job->has_reported = true;
-	if (job->options->once_key && job->status == 0)
+	if (job->status == 0 && was_cut_short(job))
+		job->status = RUN_EXIT_LOST;
+	else if (job->status == 0 && job->options->once_key)
 		job->status = RUN_EXIT_NO_ANSWER;
 }
 
@@ -356,6 +365,7 @@ struct job_orders job_step(struct job *job, const struct job_event *event, msec_
 
 	switch (event->kind) {
 	case JOB_TURN:
+		job->has_stopped_worker = event->has_stopped_worker;
 		turn(job, event->has_processes, now_ms, &orders);
 		break;
 	case JOB_READY:

@@ -20,8 +20,10 @@
  *     A recent SIGTERM to the process group stands for zkrun's own.
  *  3. The lock is released only when no process is left, or after a success with --keep.
  *  4. The key of --once is stored only after a success, and before the release.
- *  5. The first reason to exit gives the status. A 0 changes only if --once or --keep
- *     could not do its work.
+ *  5. The first reason to exit gives the status. A 0 changes only if --once or --keep could not
+ *     do its work, or if zkrun has stopped a worker: a process that is in the session of zkrun's
+ *     caller or of the command. If a stop signal has asked the command to end, its workers are
+ *     meant to end too, and its status stays.
  */
 enum job_phase {
 	JOB_WAITING, /* no command runs */
@@ -43,9 +45,10 @@ struct job {
 	/* Why the job ends: */
 	bool is_in_danger;
 	bool is_mount_stopping;
-	bool was_cut_short;    /* zkrun has sent SIGTERM for one of those two reasons */
 	bool was_told_to_stop; /* by a signal */
 	bool was_killed;       /* a signal has ended the command */
+	bool needs_workers;    /* the command has ended without a stop signal */
+	bool has_stopped_worker;
 	/* When a SIGTERM from outside has last arrived, or a time long ago: */
 	msec_t command_term_ms;
 	msec_t group_term_ms;
@@ -93,7 +96,9 @@ struct job_event {
 	msec_t end_ms;
 	struct lease_answer lease;
 	struct job_signal signal;
-	bool has_processes; /* JOB_TURN: the command or a descendant exists */
+	/* For JOB_TURN: */
+	bool has_processes;      /* the command or a descendant exists */
+	bool has_stopped_worker; /* a sweep has found one, at any time so far */
 };
 
 /* What the user is told, besides the names of the processes that get a signal. */

@@ -124,7 +124,7 @@ static int start_command(struct reaper *reaper)
 
 	if (child < 0)
 		return child;
-	reaper->descendants.command = child;
+	reaper->descendants.command = reaper->descendants.sessions[1] = child;
 	reaper->start_ms = msec_monotonic();
 	/* A watch ends if its command is mistyped, but not if that is missing for a while. */
 	reaper->command.failure_fd = -1;
@@ -322,6 +322,7 @@ static msec_t take_turn(struct reaper *reaper)
 	take_own_signals(reaper);
 	take_exits(reaper);
 	event.has_processes = descendants_exist(&reaper->descendants);
+	event.has_stopped_worker = reaper->descendants.has_stopped_worker;
 	wake_ms = feed(reaper, &event);
 	if (descendants_pursue(&reaper->descendants, &roster))
 		wake_ms = 0;
@@ -364,7 +365,9 @@ void reaper_run(const struct run_options *options, int front_fd, int signal_fd)
 	struct reaper reaper = {
 		.options = options,
 		.command.options = options,
-		.descendants = {.group = getpgrp(), .spares_daemons = options->verb == RUN_WATCH},
+		.descendants = {.group = getpgrp(),
+				.sessions = {getsid(0)},
+				.spares_daemons = options->verb == RUN_WATCH},
 		.front_fd = front_fd,
 		.signal_fd = signal_fd,
 		.task_fds = {-1, -1},

@@ -19,7 +19,7 @@ struct trial {
 
 /* How many trials have reached each check, so that none of them is idle. */
 static struct {
-	int emergencies, safe_kills, kept, stored;
+	int emergencies, safe_kills, kept, stored, cut_short, stopped_daemons;
 } reached;
 
 static void require(const struct trial *trial, bool holds, const char *claim)
@@ -38,6 +38,7 @@ static struct step draw_step(struct prng *prng, msec_t ms)
 		{0, EXITS, 1},
 		{0, DIES, SIGTERM},
 		{0, CHILD_ENDS, 0},
+		{0, CHILD_DETACHES, 0},
 		{0, SIGNAL, SIGTERM},
 		{0, SIGNAL, SIGHUP},
 		{0, GROUP_SIGNAL, SIGTERM},
@@ -170,6 +171,29 @@ static void check_end(const struct trial *trial, const struct record *record)
 	reached.stored += record->orders.stores_key;
 }
 
+/* This judges the jobs that had succeeded until zkrun signalled their child. */
+static void check_stopped_child(const struct trial *trial)
+{
+	const struct history *history = &trial->history;
+	const struct record *last = &history->records[history->count - 1];
+	msec_t term_ms = first_sweep_ms(trial, SIGTERM);
+	msec_t trouble_ms = msec_min(first_ms(trial, LOCK_LOST, FRONT_KILLED),
+				     first_ms(trial, SERVERS_SILENT, MOUNT_PAUSES));
+
+	/* The front can take half a second to report the signal that has ended the command. */
+	if (term_ms == RUN_NEVER || !has_succeeded(trial, term_ms + 501))
+		return;
+	if (first_ms(trial, CHILD_DETACHES, CHILD_DETACHES) > term_ms) {
+		require(trial, last->status != 0, "a job whose worker was stopped fails");
+		for (size_t i = 0; i < history->count; i++)
+			require(trial, !history->records[i].orders.stores_key, "and has no key");
+		reached.cut_short++;
+	} else if (msec_min(trouble_ms, first_ms(trial, STORE_FAILS, STORE_FAILS)) > last->ms) {
+		require(trial, last->status == 0, "a stopped daemon fails no job");
+		reached.stopped_daemons++;
+	}
+}
+
 static void check_trial(const struct trial *trial)
 {
 	const struct history *history = &trial->history;
@@ -189,6 +213,7 @@ static void check_trial(const struct trial *trial)
 	require(trial, report_count == 1, "the status is reported once");
 	require(trial, history->records[history->count - 1].orders.releases,
 		"the lock is released");
+	check_stopped_child(trial);
 }
 
 static void random_jobs_keep_the_invariants(void **state)
@@ -202,6 +227,7 @@ static void random_jobs_keep_the_invariants(void **state)
 	}
 	assert_true(reached.emergencies > 500 && reached.safe_kills > 500);
 	assert_true(reached.kept > 500 && reached.stored > 500);
+	assert_true(reached.cut_short > 500 && reached.stopped_daemons > 100);
 }
 
 int main(void)

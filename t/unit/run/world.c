@@ -12,6 +12,7 @@ struct world {
 	msec_t now_ms;
 	msec_t timeout_ms;
 	bool has_command, has_child, is_child_immortal, is_front_frozen, is_silent, has_ended;
+	bool is_child_detached, has_stopped_worker;
 	struct job_event exit; /* of a command that is not reaped yet; JOB_TURN: none */
 	enum happening store;
 	msec_t asked_ms; /* of a paused mount, or RUN_NEVER */
@@ -40,6 +41,9 @@ static void feed(struct world *world, struct job_event event)
 	}
 	if (orders.starts_command)
 		world->has_command = world->has_child = true;
+	if (orders.sweep.number)
+		world->has_stopped_worker |=
+			world->has_command || (world->has_child && !world->is_child_detached);
 	if (orders.sweep.number == SIGKILL)
 		world->death_ms = msec_min(world->death_ms, world->now_ms + KILL_MS);
 	if (orders.asks_for_signals && !world->is_front_frozen)
@@ -98,6 +102,9 @@ static void take_step(struct world *world, const struct step *step)
 		break;
 	case CHILD_IMMORTAL:
 		world->is_child_immortal = true;
+		break;
+	case CHILD_DETACHES:
+		world->is_child_detached = true;
 		break;
 	case NEXT_RUN:
 		feed(world, (struct job_event){.kind = JOB_READY});
@@ -176,7 +183,8 @@ static void take_turn(struct world *world)
 		world->exit.kind = JOB_TURN;
 	}
 	feed(world, (struct job_event){.kind = JOB_TURN,
-				       .has_processes = world->has_command || world->has_child});
+				       .has_processes = world->has_command || world->has_child,
+				       .has_stopped_worker = world->has_stopped_worker});
 }
 
 static msec_t next_ms(const struct world *world, const struct step *step)

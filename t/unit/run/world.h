@@ -19,6 +19,7 @@ enum happening {
 	DIES,    /* number: the signal that ends the command */
 	CHILD_ENDS,
 	CHILD_IMMORTAL,
+	CHILD_DETACHES, /* it starts its own session */
 	NEXT_RUN,       /* the task starts the command of a watch again */
 	SIGNAL,         /* number: a signal to the front */
 	IGNORED_SIGNAL, /* the same, under nohup(1) */
