@@ -125,9 +125,10 @@ EOT
 
 # It would otherwise begin files that the mount takes for last writes, and commits half-written.
 test_expect_success 'a remaining process gets SIGTERM as soon as the mount stops' - <<\EOT
-	mount_zkfs late && spawn a lock --grace 60 late/f leave 0 && runs a &&
+	mount_zkfs late && spawn a lock --grace 60 --once late late/f leave 0 && runs a &&
 	wait_for 10 "! pgrep -x -P $(reaper_of a) leave" &&
-	kill "$(mount_pid late)" && gets_term a && saves a && ends a 0
+	kill "$(mount_pid late)" && gets_term a && saves a && ends a 0 &&
+	test_equal late "$(zk get /f)"
 EOT
 
 test_expect_success 'a lazy unmount is a planned stop too' - <<\EOT

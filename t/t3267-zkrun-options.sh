@@ -74,6 +74,40 @@ test_expect_success 'a command that a stop signal has asked to end keeps its sta
 	tell a TERM && ends a 0 && test_grep 'sent SIGTERM' a/log
 EOT
 
+test_expect_success 'waiters see an edit that has replaced the file' - <<\EOT
+	for editor in m1 m2
+	do
+		echo monday >m1/edited && rm -f runs && exec 8<$editor/edited && flock 8 &&
+		spawn a lock --once monday m1/edited sh -c 'echo a >>runs' 8<&- && contenders 2 /edited &&
+		spawn b lock --once monday m1/edited sh -c 'echo b >>runs' 8<&- && contenders 3 /edited &&
+		sed -i s/monday/redo/ $editor/edited && exec 8<&- &&
+		ends a 0 && ends b 0 && test_equal a "$(cat runs)" &&
+		test_equal monday "$(zk get /edited)" || return 1
+	done
+EOT
+
+test_expect_success 'the key is stored although the file has changed during the job' - <<\EOT
+	for file in m1/edited m2/edited
+	do
+		for change in 'touch $0' 'echo a longer value >$0' 'echo more >>$0' 'sed -i s/old/new/ $0' \
+			'echo new >$0.new && mv $0.new $0'
+		do
+			echo old >m1/edited && zkrun lock --once key m1/edited sh -c "$change" $file &&
+			echo key | test_cmp - m2/edited || return 1
+		done
+	done
+EOT
+
+test_expect_success 'or has got a child, or keeps changing' - <<\EOT
+	zkrun lock --once key m1/parent zkcli -server "$server_addr" create /parent/child &&
+	test_equal key "$(zk get /parent)" &&
+	{ while :; do touch m2/edited || :; done & } && test_when_finished "kill $!" &&
+	for key in 1 2 3 4 5 6 7 8 9
+	do
+		zkrun lock --once $key m1/edited true && test_equal $key "$(zk get /edited)" || return 1
+	done
+EOT
+
 test_expect_success '--once fails if the server refuses the key' - <<\EOT
 	test_status 74 zkrun lock --once new m1/readable \
 		zkcli -server "$server_addr" setAcl /readable world:anyone:cdra 2>err &&

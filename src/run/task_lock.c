@@ -22,6 +22,7 @@ enum {
 
 struct holder {
 	int fd;
+	int dir_fd;                 /* of the file, for --once */
 	struct lease_answer answer; /* the last one */
 	int64_t token;
 	msec_t stop_end_ms; /* until when a stopping mount waits, or RUN_NEVER */
@@ -121,9 +122,10 @@ static const char *explain_loss(int error)
 	return "the lock is lost";
 }
 
-static void store_key(const struct task *task, int fd)
+static void store_key(const struct task *task, const struct holder *holder)
 {
-	int error = once_store(fd, task->options->once_key);
+	int error =
+		once_store(holder->dir_fd, task->target.name, task->options->once_key, holder->fd);
 
 	if (error)
 		task_note(task, "the command has succeeded, but the key may not be stored: %s",
@@ -140,7 +142,7 @@ static void hold(struct task *task, struct holder *holder)
 	if (error)
 		message_send_text(task->reaper_fd, MESSAGE_LOST, "%s", explain_loss(error));
 	else
-		store_key(task, holder->fd);
+		store_key(task, holder);
 }
 
 /* ---- taking it ---- */
@@ -200,7 +202,8 @@ int task_lock(struct task *task)
 		return holder.fd == -EBUSY ? task_conflict(task) : holder.fd;
 	error = check_path(task);
 	if (!error && task->options->once_key)
-		error = once_check(holder.fd, task->options->once_key, &is_done);
+		error = once_check(task->target.dir_fd, task->target.name, task->options->once_key,
+				   &is_done);
 	if (!error && !is_done)
 		error = await_lease(task, &holder);
 	if (error || is_done)
@@ -212,8 +215,11 @@ int task_lock(struct task *task)
 		return task_exit(task, 0);
 	}
 	task_report(task, "got the lock, with token %" PRId64, holder.token);
+	holder.dir_fd = task->target.dir_fd;
+	task->target.dir_fd = -1;
 	send_lease(task, &holder);
 	task_start_command(task);
 	hold(task, &holder);
+	close(holder.dir_fd);
 	return TASK_DONE;
 }
