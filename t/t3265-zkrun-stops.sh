@@ -4,14 +4,7 @@ test_description='zkrun: while the lock is safe, processes get time to finish, a
 test_on_both_servers
 test_skip_file_without FUSE,ROOT
 . "$srcdir/t/lib/zkrun.sh"
-
-# It logs each SIGTERM, and ends when the file "done" appears.
-script patient <<\END
-trap 'echo TERM >>"$ME/terms"' TERM
-echo $$ >"$ME/command"
-until test -e "$ME/done"; do sleep 0.05 & wait; done
-: >"$ME/saved"
-END
+. "$srcdir/t/lib/stops.sh"
 
 # leave STATUS: starts that program in the background, and exits.
 script leave <<\END
@@ -19,21 +12,6 @@ setsid patient &
 until test -s "$ME/command"; do sleep 0.01; done
 exit "$1"
 END
-
-# gets_term NAME
-gets_term () {
-	wait_for 20 "test -s $1/terms"
-}
-
-# saves NAME: the program "patient" has had one SIGTERM, and can still finish.
-saves () {
-	: >"$1/done" && wait_for 20 "test -e $1/saved" && test_equal TERM "$(cat "$1/terms")"
-}
-
-# passes MILLISECONDS: that much time, in which nothing must happen.
-passes () {
-	passes_end=$(($(now_ms) + $1)) && wait_for 60 "test \$(now_ms) -gt $passes_end"
-}
 
 # successor: "b" waits for the lock on the other mount, and succeeds if "a" has saved.
 successor () {
@@ -70,20 +48,10 @@ test_expect_success 'a daemon below a start script gets one SIGTERM, whoever is 
 	done
 EOT
 
-# stop_unit PID...: a process named systemd signals zkrun, its helpers and these, and then stays.
-stop_unit () {
-	cp /bin/sh bin/systemd && passes 200 &&
-	bin/systemd -c 'kill "$@" && timeout 20 sh -c "until test -s a/terms; do sleep 0.01; done" &&
-		sleep 0.7 && :' sh "$(cat a/pid)" $(pgrep -P "$(cat a/pid)") "$@"
-}
-
 test_expect_success 'so does a command when systemd signals every process' - <<\EOT
 	spawn a lock m1/f setsid patient && runs a && stop_unit "$(cat a/command)" &&
 	saves a && ends a 0
 EOT
-
-cgroups=$(findmnt -nt cgroup2 -o TARGET | head -n 1)
-prereq_CGROUP () { test -w "$cgroups" || { echo "no writable cgroup2"; return 1; }; }
 
 test_expect_success CGROUP 'even if the command has left the unit' - <<\EOT
 	scope=$(mktemp -d "$cgroups/zkfs-test.XXXXXX") &&

@@ -127,7 +127,8 @@ bool descendants_exist(const struct descendants *descendants)
 static bool is_spared(const struct descendants *descendants, pid_t pid)
 {
 	return (descendants->sweep.spares_command && pid == descendants->command) ||
-	       (descendants->sweep.spares_group && getpgid(pid) == descendants->group);
+	       (descendants->sweep.spares_group && getpgid(pid) == descendants->group) ||
+	       (descendants->sweep.spares_service && proc_shares_cgroup(pid));
 }
 
 static bool is_worker(const struct descendants *descendants, const struct proc_process *process)

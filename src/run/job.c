@@ -79,14 +79,22 @@ static void check_lease(struct job *job, msec_t now_ms, struct job_orders *order
 		lose_lock(job, JOB_NOTICE_UNCONFIRMED, now_ms, orders);
 }
 
+static void ask_for_signals(struct job *job, struct job_orders *orders)
+{
+	job->question_count++;
+	orders->asks_for_signals = true;
+}
+
 /*
  * The mount takes the files that are begun from now on for deliberate last writes (fs/ending.h), so
- * even the remaining processes of a command that has exited get SIGTERM at once.
+ * even the remaining processes of a command that has exited get SIGTERM as soon as the front has
+ * answered. Whoever stops the mount may have sent it already.
  */
 static void take_planned_stop(struct job *job, const struct job_event *event, msec_t now_ms,
 			      struct job_orders *orders)
 {
 	msec_t release_ms = msec_min(job->lease.timeout_ms / RELEASE_SHARE, RELEASE_MAX_MS);
+	msec_t term_ms;
 
 	job->is_mount_stopping = true;
 	if (event->end_ms != RUN_NEVER)
@@ -96,8 +104,11 @@ static void take_planned_stop(struct job *job, const struct job_event *event, ms
 		orders->notice = JOB_NOTICE_STOPPING;
 	decide(job, event->number);
 	/* In JOB_ENDED, --keep may still leave the processes running. */
-	if (job->phase != JOB_ENDED)
-		schedule_stop(job, now_ms, now_ms + grace_ms(job));
+	if (job->phase == JOB_ENDED)
+		return;
+	term_ms = msec_min(now_ms + FRONT_MS, job->limit_ms - lease_emergency_ms(&job->lease));
+	schedule_stop(job, term_ms, term_ms + grace_ms(job));
+	ask_for_signals(job, orders);
 }
 
 /* ---- signals ---- */
@@ -136,6 +147,8 @@ static void take_signal(struct job *job, const struct job_signal *signal, msec_t
 
 	if (number == SIGTERM && signal->target == JOB_TO_GROUP)
 		job->group_term_ms = now_ms;
+	if (number == SIGTERM && signal->target == JOB_TO_SERVICE)
+		job->group_term_ms = job->service_term_ms = now_ms;
 	if (number == SIGTERM && signal->has_reached_command)
 		job->command_term_ms = now_ms;
 	if (signal->target != JOB_TO_REAPER && !signal->has_reached_command)
@@ -149,6 +162,16 @@ static void take_signal(struct job *job, const struct job_signal *signal, msec_t
 		decide(job, RUN_EXIT_SIGNAL + number);
 	if (signal_is_stop(number))
 		take_stop_signal(job, now_ms);
+}
+
+static void take_end_of_signals(struct job *job, msec_t now_ms)
+{
+	if (--job->question_count > 0)
+		return;
+	if (job->phase == JOB_ENDED)
+		job->phase_end_ms = now_ms;
+	else if (job->is_mount_stopping)
+		schedule_stop(job, now_ms, now_ms + grace_ms(job));
 }
 
 /* ---- the end of the command ---- */
@@ -169,7 +192,7 @@ static void take_end_of_command(struct job *job, const struct job_event *event, 
 	job->phase_end_ms = now_ms + FRONT_MS;
 	orders->tells_end = job->options->verb == RUN_REGISTER;
 	/* A signal to the group can end the command before the front has reported it. */
-	orders->asks_for_signals = true;
+	ask_for_signals(job, orders);
 }
 
 static void end_job(struct job *job, msec_t now_ms, struct job_orders *orders)
@@ -224,6 +247,7 @@ static void send_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 		.spares_command = !job->is_in_danger && job->phase == JOB_RUNNING &&
 				  job->command_term_ms >= recent_ms,
 		.spares_group = !job->is_in_danger && job->group_term_ms >= recent_ms,
+		.spares_service = !job->is_in_danger && job->service_term_ms >= recent_ms,
 	};
 	if (!orders->sweep.spares_command)
 		job->reaper_term_ms = JOB_LONG_AGO;
@@ -231,7 +255,7 @@ static void send_term(struct job *job, msec_t now_ms, struct job_orders *orders)
 	if (job->has_sent_term)
 		return;
 	/* A process may have started after the group's SIGTERM, so another one follows later. */
-	job->command_term_ms = job->group_term_ms = JOB_LONG_AGO;
+	job->command_term_ms = job->group_term_ms = job->service_term_ms = JOB_LONG_AGO;
 	job->term_ms = job->kill_ms;
 	job->kill_ms += last_chance_ms(job);
 }
@@ -349,6 +373,7 @@ void job_init(struct job *job, const struct run_options *options, msec_t now_ms)
 		.status = -1,
 		.command_term_ms = JOB_LONG_AGO,
 		.group_term_ms = JOB_LONG_AGO,
+		.service_term_ms = JOB_LONG_AGO,
 		.reaper_term_ms = JOB_LONG_AGO,
 		.term_ms = RUN_NEVER,
 		.kill_ms = RUN_NEVER,
@@ -391,8 +416,7 @@ struct job_orders job_step(struct job *job, const struct job_event *event, msec_
 		take_signal(job, &event->signal, now_ms, &orders);
 		break;
 	case JOB_SIGNALS_END:
-		if (job->phase == JOB_ENDED)
-			job->phase_end_ms = now_ms;
+		take_end_of_signals(job, now_ms);
 		break;
 	case JOB_FRONT_GONE:
 		enter_danger(job, RUN_EXIT_SYSTEM, now_ms);

@@ -17,7 +17,7 @@
  *     no later than lease_kill_ms(). No option changes that.
  *  2. While the lock is safe, a process gets SIGKILL only after SIGTERM and the grace period, or
  *     because a stopping mount waits no longer. The command gets neither unless the mount stops.
- *     A recent SIGTERM to the process group stands for zkrun's own.
+ *     A recent SIGTERM to the process group or the service stands for zkrun's own.
  *  3. The lock is released only when no process is left, or after a success with --keep.
  *  4. The key of --once is stored only after a success, and before the release.
  *  5. The first reason to exit gives the status. A 0 changes only if --once or --keep could not
@@ -41,6 +41,7 @@ struct job {
 	int status;          /* -1: not decided. Once it is, no command starts */
 	bool may_start;
 	bool has_reported;
+	int question_count; /* how often the front has still to answer asks_for_signals */
 	struct lease lease;
 	/* Why the job ends: */
 	bool is_in_danger;
@@ -52,6 +53,7 @@ struct job {
 	/* When a SIGTERM from outside has last arrived, or a time long ago: */
 	msec_t command_term_ms;
 	msec_t group_term_ms;
+	msec_t service_term_ms;
 	msec_t reaper_term_ms; /* only while it is not known whether the command has got one too */
 	/* When zkrun sends its own signals, or RUN_NEVER: */
 	msec_t term_ms;
@@ -81,7 +83,7 @@ enum job_event_kind {
 	JOB_COMMAND_KILLED, /* number: the signal */
 };
 
-enum job_signal_target { JOB_TO_FRONT, JOB_TO_GROUP, JOB_TO_REAPER };
+enum job_signal_target { JOB_TO_FRONT, JOB_TO_GROUP, JOB_TO_SERVICE, JOB_TO_REAPER };
 
 struct job_signal {
 	int number;
@@ -117,6 +119,7 @@ struct job_sweep {
 	int number; /* 0, SIGTERM or SIGKILL */
 	bool spares_command;
 	bool spares_group;
+	bool spares_service; /* the control group; only with spares_group */
 };
 
 /* The driver carries these out in their order. */

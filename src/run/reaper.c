@@ -219,11 +219,18 @@ static void feed_signal(struct reaper *reaper, struct job_signal signal)
 	feed(reaper, &(struct job_event){.kind = JOB_SIGNAL, .signal = signal});
 }
 
+static enum job_signal_target target_of(enum message_kind kind)
+{
+	if (kind == MESSAGE_SIGNAL)
+		return JOB_TO_FRONT;
+	return kind == MESSAGE_GROUP_SIGNAL ? JOB_TO_GROUP : JOB_TO_SERVICE;
+}
+
 static void take_front_signal(struct reaper *reaper, const struct message *message)
 {
 	const struct job_signal signal = {
 		.number = message->number,
-		.target = message->kind == MESSAGE_SIGNAL ? JOB_TO_FRONT : JOB_TO_GROUP,
+		.target = target_of(message->kind),
 		.has_reached_command = has_reached_command(reaper, message->kind),
 	};
 

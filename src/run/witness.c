@@ -17,6 +17,7 @@ struct testimony {
 	bool is_answer;
 	sigset_t signals;
 	sigset_t service_signals; /* those among them that went to the whole service */
+	sigset_t foreign_signals; /* those from outside the PID namespace */
 };
 
 /* ---- the child ---- */
@@ -40,7 +41,9 @@ static void answer(int fd, int signal_fd)
 		if ((pid_t)info.ssi_pid == getppid())
 			continue; /* the parent only continues the witness */
 		sigaddset(&testimony.signals, (int)info.ssi_signo);
-		if (signals_every_process((pid_t)info.ssi_pid))
+		if (info.ssi_pid == 0)
+			sigaddset(&testimony.foreign_signals, (int)info.ssi_signo);
+		else if (signals_every_process((pid_t)info.ssi_pid))
 			sigaddset(&testimony.service_signals, (int)info.ssi_signo);
 	}
 	(void)send(fd, &testimony, sizeof(testimony), MSG_NOSIGNAL); /* the parent may be gone */
@@ -119,6 +122,7 @@ static void take_testimonies(struct witness *witness, struct testimony *sum)
 		sum->is_answer |= testimony.is_answer;
 		sigorset(&sum->signals, &sum->signals, &testimony.signals);
 		sigorset(&sum->service_signals, &sum->service_signals, &testimony.service_signals);
+		sigorset(&sum->foreign_signals, &sum->foreign_signals, &testimony.foreign_signals);
 	}
 	if (size == 0 || errno != EAGAIN)
 		stop(witness);
@@ -163,6 +167,9 @@ void witnesses_ask(struct witness witnesses[WITNESS_COUNT], sigset_t *ret_group,
 
 	sigpending(&pending);
 	outside = ask(&witnesses[WITNESS_OUTSIDE]);
+	if (sigismember(&outside.foreign_signals, SIGCONT) == 1)
+		sigorset(&inside.service_signals, &inside.service_signals,
+			 &outside.foreign_signals);
 	sigemptyset(ret_group);
 	sigemptyset(ret_service);
 	for (int number = 1; number < NSIG; number++) {

@@ -13,7 +13,9 @@
  *	yes     no       the group
  *	yes     yes      each process of this executable, as with pidof(8)
  *
- * If systemd or an outer zkrun has signalled a witness, it has signalled the whole service.
+ * If systemd or an outer zkrun has signalled a witness, it has signalled the whole service. A
+ * sender outside the PID namespace has no ID. It counts as one of those if it has signalled both
+ * witnesses, and has added SIGCONT as they do, which kill(1) and killall(1) don't.
  */
 enum { WITNESS_OUTSIDE, WITNESS_INSIDE, WITNESS_COUNT };
 

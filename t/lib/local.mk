@@ -71,6 +71,7 @@ EXTRA_DIST += \
 	%D%/slow-link.py \
 	%D%/status.py \
 	%D%/status.sh \
+	%D%/stops.sh \
 	%D%/stored.py %D%/stored.sh \
 	%D%/takeover.sh \
 	%D%/test-lib.sh \

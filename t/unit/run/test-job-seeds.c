@@ -42,6 +42,7 @@ static struct step draw_step(struct prng *prng, msec_t ms)
 		{0, SIGNAL, SIGTERM},
 		{0, SIGNAL, SIGHUP},
 		{0, GROUP_SIGNAL, SIGTERM},
+		{0, SERVICE_SIGNAL, SIGTERM},
 		{0, REAPER_SIGNAL, SIGTERM},
 		{0, FRONT_FROZEN, 0},
 		{0, FRONT_KILLED, 0},

@@ -5,6 +5,7 @@
 #include "src/base/assert.h"
 
 enum { RENEWAL_MS = 200, KILL_MS = 5, FRONT_MS = 20, STORE_MS = 50, TURNS_MAX = 100000 };
+enum { ANSWERS_MAX = 16 };
 
 struct world {
 	struct job job;
@@ -18,7 +19,9 @@ struct world {
 	msec_t asked_ms; /* of a paused mount, or RUN_NEVER */
 	msec_t lease_end_ms;
 	/* When something happens next, or RUN_NEVER: */
-	msec_t renewal_ms, death_ms, answer_ms, stored_ms, wake_ms;
+	msec_t renewal_ms, death_ms, stored_ms, wake_ms;
+	msec_t answers_ms[ANSWERS_MAX]; /* of the front, in their order */
+	size_t answer_count, answered_count;
 };
 
 static bool is_empty(const struct job_orders *orders)
@@ -46,8 +49,10 @@ static void feed(struct world *world, struct job_event event)
 			world->has_command || (world->has_child && !world->is_child_detached);
 	if (orders.sweep.number == SIGKILL)
 		world->death_ms = msec_min(world->death_ms, world->now_ms + KILL_MS);
-	if (orders.asks_for_signals && !world->is_front_frozen)
-		world->answer_ms = msec_min(world->answer_ms, world->now_ms + FRONT_MS);
+	if (orders.asks_for_signals && !world->is_front_frozen) {
+		ASSERT(world->answer_count < ANSWERS_MAX);
+		world->answers_ms[world->answer_count++] = world->now_ms + FRONT_MS;
+	}
 	if (orders.stores_key && world->store != STORE_HANGS)
 		world->stored_ms = world->now_ms + STORE_MS;
 	if (event.kind == JOB_TURN)
@@ -81,9 +86,13 @@ static void send_signal(struct world *world, const struct step *step)
 
 	if (step->happening == GROUP_SIGNAL || step->happening == GROUP_SIGNAL_MISSES)
 		signal.target = JOB_TO_GROUP;
+	else if (step->happening == SERVICE_SIGNAL)
+		signal.target = JOB_TO_SERVICE;
 	else if (step->happening == REAPER_SIGNAL)
 		signal.target = JOB_TO_REAPER;
-	signal.has_reached_command = step->happening == GROUP_SIGNAL && world->has_command;
+	signal.has_reached_command =
+		(step->happening == GROUP_SIGNAL || step->happening == SERVICE_SIGNAL) &&
+		world->has_command;
 	signal.is_ignored = step->happening == IGNORED_SIGNAL;
 	feed(world, (struct job_event){.kind = JOB_SIGNAL, .signal = signal});
 }
@@ -162,12 +171,19 @@ static bool is_due(const struct world *world, msec_t *time_ms)
 	return true;
 }
 
+static msec_t answer_ms(const struct world *world)
+{
+	return world->answered_count < world->answer_count
+		       ? world->answers_ms[world->answered_count]
+		       : RUN_NEVER;
+}
+
 /* The order is that of the reaper: messages, exits, and the end of the turn. */
 static void take_turn(struct world *world)
 {
 	int store_status = world->store == STORE_FAILS ? RUN_EXIT_NO_ANSWER : 0;
 
-	if (is_due(world, &world->answer_ms))
+	for (; answer_ms(world) <= world->now_ms; world->answered_count++)
 		feed(world, (struct job_event){.kind = JOB_SIGNALS_END});
 	if (is_due(world, &world->renewal_ms))
 		renew(world);
@@ -192,7 +208,7 @@ static msec_t next_ms(const struct world *world, const struct step *step)
 	msec_t next_ms = step->happening ? step->ms : RUN_NEVER;
 
 	next_ms = msec_min(next_ms, msec_min(world->renewal_ms, world->death_ms));
-	next_ms = msec_min(next_ms, msec_min(world->answer_ms, world->stored_ms));
+	next_ms = msec_min(next_ms, msec_min(answer_ms(world), world->stored_ms));
 	return msec_max(world->now_ms, msec_min(next_ms, world->wake_ms));
 }
 
@@ -206,7 +222,6 @@ void world_play(const struct run_options *options, msec_t timeout_ms, const stru
 		.lease_end_ms = RUN_NEVER,
 		.renewal_ms = RUN_NEVER,
 		.death_ms = RUN_NEVER,
-		.answer_ms = RUN_NEVER,
 		.stored_ms = RUN_NEVER,
 	};
 

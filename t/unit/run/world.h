@@ -25,6 +25,7 @@ enum happening {
 	IGNORED_SIGNAL, /* the same, under nohup(1) */
 	GROUP_SIGNAL,
 	GROUP_SIGNAL_MISSES, /* the command has left the group */
+	SERVICE_SIGNAL,
 	REAPER_SIGNAL,
 	FRONT_FROZEN,
 	FRONT_KILLED,
