@@ -27,6 +27,7 @@ src_base_libbase_a_SOURCES = \
 	%D%/needs.c %D%/needs.h \
 	%D%/number.c %D%/number.h \
 	%D%/prng.c %D%/prng.h \
+	%D%/proc.c %D%/proc.h \
 	%D%/properties.c %D%/properties.h \
 	%D%/siphash.c %D%/siphash.h \
 	%D%/slab.c %D%/slab.h \

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/proc.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
 
 enum {
 	PAUSE_MIN_MS = 250,

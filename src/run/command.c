@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/proc.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
 #include "src/run/signals.h"
 
 /* The directory or its mount may have been replaced. A bare mount point is never entered. */

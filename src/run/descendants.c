@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 struct processes {
 	struct proc_process *items;

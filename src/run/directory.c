@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "src/base/mem.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 static int compare_entries(const void *a, const void *b)
 {

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/proc.h"
 #include "src/base/siphash.h"
 #include "src/run/directory.h"
-#include "src/run/proc.h"
 
 enum {
 	DEPTH_MAX = 256, /* each level takes a descriptor */

@@ -6,7 +6,7 @@
 
 #include "src/base/mem.h"
 #include "src/base/msec.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 enum { SLICE_MS = 5, BATCH_COUNT = 256 };
 

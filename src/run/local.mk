@@ -23,7 +23,6 @@ zkrun_SOURCES = \
 	%D%/message.c %D%/message.h \
 	%D%/once.c %D%/once.h \
 	%D%/origin.c %D%/origin.h \
-	%D%/proc.c %D%/proc.h \
 	%D%/reaper.c %D%/reaper.h \
 	%D%/roster.c %D%/roster.h \
 	%D%/slots.c %D%/slots.h \

@@ -10,8 +10,8 @@
 #include "src/base/inherited.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
+#include "src/base/proc.h"
 #include "src/run/front.h"
-#include "src/run/proc.h"
 
 static const char help[] =
 	"usage: zkrun lock [OPTION...] FILE COMMAND [ARG...]\n"

@@ -1,7 +1,7 @@
 #include "src/run/origin.h"
 
 #include "src/base/mount_table.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 enum {
 	/* An unmount that propagates has removed the copy by then. */

@@ -8,11 +8,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "src/base/proc.h"
 #include "src/run/command.h"
 #include "src/run/descendants.h"
 #include "src/run/job.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
 #include "src/run/signals.h"
 #include "src/run/task.h"
 

@@ -2,7 +2,7 @@
 #define RUN_ROSTER_H
 
 #include "src/base/buf.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 /* A roster names the programs that zkrun signals, each once. Zero is an empty one. */
 enum { ROSTER_PROGRAMS_MAX = 20 }; /* they fit into one message */

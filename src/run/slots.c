@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
+#include "src/base/proc.h"
 #include "src/base/thread.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
 
 /* This signal interrupts a waiting flock(2). It is ignored by default. */
 enum { WITHDRAW_SIGNAL = SIGURG, WITHDRAW_STEP_MS = 10 };

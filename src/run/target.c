@@ -8,7 +8,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 enum { LINK_COUNT_MAX = 40 }; /* as in the kernel */
 

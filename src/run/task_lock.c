@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "src/base/lock_ioctl.h"
+#include "src/base/proc.h"
 #include "src/run/once.h"
-#include "src/run/proc.h"
 #include "src/run/slots.h"
 #include "src/run/task.h"
 

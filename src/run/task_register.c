@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "src/base/mem.h"
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 #include "src/run/task.h"
 
 static int read_czxid(int fd, uint64_t *ret_czxid)

@@ -7,8 +7,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "src/base/proc.h"
 #include "src/run/message.h"
-#include "src/run/proc.h"
 
 enum { ANSWER_MS = 1000 };
 

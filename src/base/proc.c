@@ -1,4 +1,4 @@
-#include "src/run/proc.h"
+#include "src/base/proc.h"
 
 #include <ctype.h>
 #include <fcntl.h>

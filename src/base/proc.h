@@ -1,5 +1,5 @@
-#ifndef RUN_PROC_H
-#define RUN_PROC_H
+#ifndef BASE_PROC_H
+#define BASE_PROC_H
 
 #include <sys/types.h>
 
