@@ -77,15 +77,18 @@ static void on_all_committed(void *data, int error)
 	await_other_locks(&ending->timer);
 }
 
-static void await_leased_locks(uv_timer_t *timer)
+static void await_users(uv_timer_t *timer)
 {
 	struct ending *ending = timer->data;
 	struct fs *fs = ending->fs;
+	bool must_wait =
+		service_must_wait(&ending->service, fs->stop_ms + fs->options->timeout_ms / 2) ||
+		msec_monotonic() < lock_stop_deadline_ms(fs);
 	struct join *join;
 
 	/* After a forced unmount, the kernel reports no release. */
-	if (msec_monotonic() < lock_stop_deadline_ms(fs) && !fuse_session_exited(fs->fuse)) {
-		uv_timer_start(timer, await_leased_locks, GRACE_STEP_MS, 0);
+	if (must_wait && !fuse_session_exited(fs->fuse)) {
+		uv_timer_start(timer, await_users, GRACE_STEP_MS, 0);
 		return;
 	}
 	fs->closing = true;
@@ -120,7 +123,7 @@ void ending_begin(struct ending *ending)
 			 leased, (double)(lock_stop_deadline_ms(fs) - fs->stop_ms) / 1000);
 		file_require_fsync(fs, 0);
 	}
-	await_leased_locks(&ending->timer);
+	await_users(&ending->timer);
 }
 
 void ending_note_flush(const struct request *request, const struct fuse_file_info *fi)

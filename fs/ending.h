@@ -5,6 +5,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/request.h"
+#include "fs/service.h"
 
 /*
  * A stopping mount ends its session in three steps:
@@ -12,7 +13,8 @@
  *  1. It keeps serving until the leased locks are released (fs/lock/lock.h), for at most half of
  *     the session timeout, or as long as a holder has asked for. zkrun stops its commands
  *     meanwhile. They, and whoever stores their output, close their files whether finished or
- *     not, so only fsync commits those files.
+ *     not, so only fsync commits those files. For that half, it also waits for a service that
+ *     is stopped together with it (fs/service.h).
  *  2. It commits closed files and appends, and accepts no more writes or locks. Files that are
  *     still being written keep their old values.
  *  3. It closes the session. If a leased lock remains, its holder may still be running, so the
@@ -21,6 +23,7 @@
 struct ending {
 	struct fs *fs;
 	uv_timer_t timer;
+	struct service service;
 	msec_t deadline_ms; /* for steps 2 and 3 */
 	void (*on_timeout)(void *data);
 	void *data;

@@ -29,6 +29,7 @@ fs_libfs_a_SOURCES = \
 	%D%/replica.c %D%/replica.h \
 	%D%/report.c %D%/report.h \
 	%D%/secure.c %D%/secure.h \
+	%D%/service.c %D%/service.h \
 	%D%/stale.c %D%/stale.h
 include fs/core/local.mk
 include fs/file/local.mk

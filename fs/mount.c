@@ -359,6 +359,8 @@ static void on_signal(uv_signal_t *signal, int number)
 {
 	struct mount *mount = signal->data;
 
+	if (mount->has_fuse_poll)
+		service_take_signal(&mount->ending.service);
 	if (mount->phase == MOUNT_READY)
 		take_requests(mount, MOUNT_LAST_BATCH_MAX);
 	begin_closing(mount);
@@ -479,8 +481,10 @@ static void watch_signals(struct mount *mount)
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++) {
 		uv_signal_init(&mount->loop.uv, &mount->signals[i]);
 		mount->signals[i].data = mount;
-		if (numbers[i] != SIGHUP || !ignores_hangup)
-			uv_signal_start(&mount->signals[i], on_signal, numbers[i]);
+		if (numbers[i] == SIGHUP && ignores_hangup)
+			continue;
+		uv_signal_start(&mount->signals[i], on_signal, numbers[i]);
+		service_watch_sender(numbers[i]);
 	}
 }
 

@@ -94,8 +94,8 @@ names/
 	gone attr audience stream dir edit_warn edit link link_guard link_copy namespace skip mv_copy
 	subtree rename_tree rename_kind rename rename_multi statfs virtual xattr
 ./
-	check command_line messages program child chroot configured describe mountpoint ending failover gate herd
-	home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale
+	check command_line messages program child chroot configured describe mountpoint service ending failover gate
+	herd home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale
 	mount main ops
 '
 

@@ -92,6 +92,24 @@ bool proc_read_process(pid_t pid, struct proc_process *ret_process)
 	return true;
 }
 
+bool proc_next_process(DIR *dir, struct proc_process *ret_process)
+{
+	for (const struct dirent *entry; (entry = readdir(dir));) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 && proc_read_process(pid, ret_process))
+			return true;
+	}
+	return false;
+}
+
+bool proc_is_systemd(pid_t pid)
+{
+	struct proc_process process;
+
+	return proc_read_process(pid, &process) ? strcmp(process.name, "systemd") == 0 : pid == 1;
+}
+
 bool proc_shares_cgroup(pid_t pid)
 {
 	struct proc_path path;

@@ -1,6 +1,7 @@
 #ifndef BASE_PROC_H
 #define BASE_PROC_H
 
+#include <dirent.h>
 #include <sys/types.h>
 
 /* Questions to /proc. They are answered even if a mount is dead or hangs. */
@@ -22,7 +23,11 @@ struct proc_process {
 
 /* Returns false if the process does not exist, or is hidden. */
 bool proc_read_process(pid_t pid, struct proc_process *ret_process);
+/* Read the next visible process from a stream of /proc. Returns false at its end. */
+bool proc_next_process(DIR *dir, struct proc_process *ret_process);
 
+/* Whether it is the system's or a user's manager. If hidepid hides process 1, that counts. */
+bool proc_is_systemd(pid_t pid);
 /* Whether the process is certainly in the control groups of this one. */
 bool proc_shares_cgroup(pid_t pid);
 

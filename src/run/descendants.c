@@ -31,12 +31,8 @@ static void add_visible(struct processes *all)
 
 	if (!dir)
 		return;
-	for (const struct dirent *entry; (entry = readdir(dir));) {
-		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		if (pid > 0 && proc_read_process(pid, &process))
-			add_process(all, &process);
-	}
+	while (proc_next_process(dir, &process))
+		add_process(all, &process);
 	closedir(dir);
 }
 

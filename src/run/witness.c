@@ -22,14 +22,13 @@ struct testimony {
 
 /* ---- the child ---- */
 
-/* systemd signals either the main process or the whole unit. hidepid can hide its name. */
+/* systemd signals either the main process or the whole unit. */
 static bool signals_every_process(pid_t sender)
 {
 	struct proc_process process;
 
-	if (!proc_read_process(sender, &process))
-		return sender == 1;
-	return strcmp(process.name, "systemd") == 0 || strcmp(process.name, REAPER_NAME) == 0;
+	return proc_is_systemd(sender) ||
+	       (proc_read_process(sender, &process) && strcmp(process.name, REAPER_NAME) == 0);
 }
 
 static void answer(int fd, int signal_fd)
