@@ -236,6 +236,7 @@ void child_setup_init(struct child_setup *setup, const struct fs_options *option
 	set_memory(options);
 	set_places(options->dir);
 	(void)unsetenv("SHELLOPTS"); /* xtrace would log passwords, and errexit end the scripts */
+	(void)unsetenv("NOTIFY_SOCKET"); /* the server must not speak for the caller's service */
 }
 
 void child_setup_release(struct child_setup *setup)

@@ -105,4 +105,19 @@ test_expect_success CGROUP,MOUNT_NAMESPACE 'in a PID namespace, a unit waits, an
 	start_unit env -u INVOCATION_ID "$@" && stop_all && mounts_end && ! grep 'waits for' first.log
 EOT
 
+test_expect_success "the mount's own server does not report to the service's manager" - <<\EOT
+	"$PYTHON" - "$builddir/zkfs" <<-\EOF
+	import os, socket, subprocess, sys
+	manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+	name = f"zkfs-test-{os.getpid()}"
+	manager.bind("\0" + name)
+	os.mkdir("notifying")
+	subprocess.run([sys.argv[1], "notifying-data/", "notifying"], check=True,
+	               env=os.environ | {"NOTIFY_SOCKET": "@" + name})
+	subprocess.run(["umount", "notifying"], check=True)
+	manager.sendto(b"first", "\0" + name)
+	assert (message := manager.recv(100)) == b"first", message
+	EOF
+EOT
+
 test_done
