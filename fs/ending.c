@@ -135,7 +135,7 @@ void ending_note_flush(const struct request *request, const struct fuse_file_inf
 	if (!handle_is_unfinished(handle) || !(fs->is_stopping || lock_find_leased(fs)))
 		return;
 	if (signals_are_fatal(request->caller.thread) && (fs->is_stopping || is_detached(fs)))
-		handle->needs_fsync = true;
+		handle->remembered |= NEEDS_FSYNC;
 }
 
 void ending_release(struct ending *ending)

@@ -23,6 +23,7 @@ TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
 	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless
 	krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr curl ca-certificates git openssh-client libfaketime
+	busybox zsh
 	rsync strace tini vim-tiny borgbackup sqlite3 xz-utils procps iproute2 e2fsprogs chromium prometheus"
 # To build and check the Debian package.
 DEB_PACKAGES="build-essential debhelper fakeroot lintian xz-utils"

@@ -4,10 +4,6 @@ test_description='close(2) means committed, also for a file that was only create
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO
 
-prereq_FDINFO_INO () {
-	grep -q '^ino:' /proc/self/fdinfo/0 || { echo "no inode numbers in fdinfo"; return 1; }
-}
-
 # The server refuses the commit, so a close(2) that reports the error has waited for it.
 cat >refused.py <<\EOF
 import errno, os, subprocess
@@ -86,10 +82,12 @@ test_expect_success 'what follows a close comes after the commit that the releas
 	import fcntl, os
 	def mzxid(name):
 	    return zk.exists("/" + name).mzxid
+	def is_committed(name):
+	    return zk.exists("/" + name).version == 1
 	def close_unseen(name):
 	    """A second open of the same kind hides from the mount that the close is the last one."""
 	    handle = os.open("m1/" + name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC)
-	    zk.create("/" + name, b"rival")  # the commit takes three round trips then
+	    zk.create("/" + name, b"")  # the commit takes three round trips then
 	    os.open("m1/" + name, os.O_WRONLY | os.O_NONBLOCK)
 	    os.close(handle)
 	root = os.open("m1", os.O_RDONLY)
@@ -98,19 +96,19 @@ test_expect_success 'what follows a close comes after the commit that the releas
 	for turn in range(10):
 	    close_unseen("a%d" % turn)
 	    os.mkdir("m1/dir%d" % turn)
-	    assert zk.get("/a%d" % turn)[0] == b"" and mzxid("a%d" % turn) < mzxid("dir%d" % turn)
+	    assert is_committed("a%d" % turn) and mzxid("a%d" % turn) < mzxid("dir%d" % turn)
 	    with open("m1/later", "w") as later:
 	        later.write("x")
 	        later.flush()
 	        close_unseen("b%d" % turn)
-	    assert zk.get("/b%d" % turn)[0] == b"" and mzxid("b%d" % turn) < mzxid("later")
+	    assert is_committed("b%d" % turn) and mzxid("b%d" % turn) < mzxid("later")
 	    fcntl.flock(lock, fcntl.LOCK_EX)
 	    close_unseen("c%d" % turn)
 	    fcntl.flock(lock, fcntl.LOCK_UN)
-	    assert zk.get("/c%d" % turn)[0] == b"" and mzxid("c%d" % turn) < zk.exists("/lock").pzxid
+	    assert is_committed("c%d" % turn) and mzxid("c%d" % turn) < zk.exists("/lock").pzxid
 	    close_unseen("d%d" % turn)
 	    os.fsync(root)
-	    assert zk.get("/d%d" % turn)[0] == b""
+	    assert is_committed("d%d" % turn)
 	EOF
 EOT
 

@@ -85,24 +85,26 @@ test_expect_success 'sequential files that are written under one name at once ar
 	test_equal 20 "$(zk ls /many | grep -c '^n-[0-9]\{10\}$')"
 EOT
 
-test_expect_success 'readlink of the descriptor names the file that was made' - <<\EOT
+test_expect_success 'user.zk.path of the descriptor creates the file, and names it' - <<\EOT
 	{ exec 3>m1/d/.sequential/item-; } &&
 	test_when_finished 'exec 3>&-' &&
 	: >&3 &&
-	name=$(readlink /proc/self/fd/3) &&
-	echo "$name" | grep "^$TEST_WORK/m1/d/item-[0-9]\{10\}$" &&
-	test -f "$name" &&
+	! zk ls /d | grep item- &&
+	path=$(getfattr --only-values -n user.zk.path /proc/self/fd/3) &&
+	echo "$path" | grep '^/d/item-[0-9]\{10\}$' &&
+	test -f "m1$path" &&
 	echo value >&3 &&
+	test_equal "$TEST_WORK/m1$path" "$(readlink /proc/self/fd/3)" &&
 	exec 3>&- &&
-	wait_for 5 'test "$(cat "$name")" = value' &&
-	zk exists "/d/${name##*/}"
+	test_equal value "$(zk get "$path")"
 EOT
 
-test_expect_success 'so does it when the value is written at once' - <<\EOT
+test_expect_success 'it creates the file with what has been written by then' - <<\EOT
 	{ exec 3>m1/.sequential/at-once-; } &&
 	test_when_finished 'exec 3>&-' &&
 	echo value >&3 &&
-	test -f "$(readlink /proc/self/fd/3)"
+	path=$(getfattr --only-values -n user.zk.path /proc/self/fd/3) &&
+	test_equal "value 0" "$(zk get "$path") $(zk stat "$path" version)"
 EOT
 
 test_expect_success 'both compose: ephemeral sequential' - <<\EOT

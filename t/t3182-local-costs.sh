@@ -54,14 +54,29 @@ test_expect_success LONG_READDIR 'a walk reads 1,000 names in two requests, and 
 		test $(grep -c ^getdents64 calls) = 5'
 EOT
 
-test_expect_success 'a redirection opens one file of /proc' - <<\EOT
+test_expect_success FDINFO_INO "only a script's first redirection opens files of /proc" - <<\EOT
 	echo 1 >m/d/f0 &&
 	traced sh -c 'echo 2 >m/d/f0' &&
-	test_equal 2 "$(zk get /d/f0)" &&
-	if grep -q '^ino:' /proc/self/fdinfo/0
-	then
-		test_equal 1 "$(grep -c '^open' calls)"
-	fi
+	first=$(grep -c '^open' calls) &&
+	test "$first" -le "$(($(ls /proc/$$/fd | wc -l) + 2))" &&
+	traced sh -c 'for n in 3 4 5 6; do echo $n >m/d/f0; done' &&
+	test_equal "6 $first" "$(zk get /d/f0) $(grep -c '^open' calls)"
+EOT
+
+# On some kernels those wait for the execve(2), which waits for the mount.
+test_expect_success 'a close by execve reads neither the stat nor the links of its process' - <<\EOT
+	traced "$PYTHON" - <<-\EOF &&
+	import fcntl, os, subprocess
+	file = os.open("m/d/f0", os.O_RDWR | os.O_TRUNC)
+	os.write(file, b"a")
+	subprocess.run(["printf", "b"], stdout=file, close_fds=False)
+	fcntl.lockf(file, fcntl.LOCK_EX)
+	os.write(file, b"c")
+	os.execvp("true", ["true"])
+	EOF
+	test_equal abc "$(zk get /d/f0)" &&
+	test_grep '"/proc/[0-9]*/fdinfo"' calls &&
+	! grep -e '"/proc/[0-9]*/fd/' -e '"/proc/[0-9]*/stat"' calls
 EOT
 
 test_expect_success 'the opens of a thread look up its process once' - <<\EOT

@@ -172,8 +172,8 @@ test_expect_success 'who locks by mkdir or by O_EXCL reads what others have writ
 	open(mine, "w").write("old")
 	file = os.open(mine, os.O_RDWR)
 	assert os.pread(file, 2, 1) == b"ld"
-	for value, lock in (("new", lambda: os.mkdir(mine + ".dir")),
-	                    ("own", lambda: open(mine + ".lock", "x"))):
+	for value, lock in (("new", lambda: os.mkdir(mine + ".lock")),
+	                    ("own", lambda: (os.rmdir(mine + ".lock"), open(mine + ".lock", "x")))):
 	    open(theirs, "w").write(value)
 	    lock()
 	    assert os.pread(file, 2, 1) == value[1:].encode()
@@ -181,6 +181,26 @@ test_expect_success 'who locks by mkdir or by O_EXCL reads what others have writ
 	os.fsync(file)
 	EOF
 	test_equal Own "$(zk get /named)"
+EOT
+
+test_expect_success 'another sibling, such as FILE.d, is no lock: the compare-and-set still fails' - <<\EOT
+	"$PYTHON" - m1/hosts m2/hosts <<-\EOF &&
+	import errno, os, sys
+	mine, theirs = sys.argv[1:]
+	open(mine, "w").write("old")
+	file = os.open(mine, os.O_RDWR)
+	assert os.read(file, 9) == b"old"
+	open(theirs, "w").write("new")
+	os.mkdir(mine + ".d")
+	assert os.read(file, 9) == b""
+	try:
+	    os.pwrite(file, b"O", 0)
+	    os.close(file)
+	    sys.exit("it has overwritten the other value")
+	except OSError as error:
+	    assert error.errno == errno.ESTALE
+	EOF
+	test_equal new "$(zk get /hosts)"
 EOT
 
 for vfs in unix unix-dotfile

@@ -11,4 +11,11 @@
  */
 bool signals_are_fatal(pid_t thread);
 
+struct death {
+	int signal; /* by which a thread is exiting; 0 if it is not, has finished, or is hidden */
+	pid_t foreground; /* its process group, if that has the terminal; else 0 */
+};
+
+struct death signals_death_of(pid_t thread);
+
 #endif

@@ -60,3 +60,15 @@ struct bytes value_data(const struct value *value)
 {
 	return value->is_null ? BYTES_NULL : bytes_of(value->data, value->size);
 }
+
+struct zk_stat value_stat(const struct value *value)
+{
+	return (struct zk_stat){
+		.czxid = value->czxid,
+		.mzxid = value->mzxid,
+		.mtime = value->mtime,
+		.version = value->version,
+		.aversion = value->aversion,
+		.data_length = (int32_t)value->size,
+	};
+}

@@ -81,6 +81,8 @@ void value_drop(struct value *value); /* NULL is fine */
  */
 void value_keep_open(struct value **slot, struct value *value, size_t *open_size);
 struct bytes value_data(const struct value *value);
+/* The fields of the Stat that the value knows; the others are 0. */
+struct zk_stat value_stat(const struct value *value);
 
 enum {
 	ZNODE_STAT = 1,     /* exists, and its Stat */

@@ -17,6 +17,7 @@ struct waiter {
 };
 
 static void time_out_queue(struct file *file);
+static void give_up(struct handle *handle, enum policy_verdict verdict);
 
 /* ---- idle handles ---- */
 
@@ -35,8 +36,7 @@ static void on_idle(uv_timer_t *timer)
 			commit_enter(&handle->commit, COMMIT_DECIDING);
 			commit_proceed(handle);
 		} else {
-			handle->needs_fsync = false; /* a timed commit may always be partial */
-			handle_commit(handle, NULL, NULL);
+			handle_react(handle, ON_SYNC, 0, NULL, NULL);
 		}
 	}
 	if (first)
@@ -58,6 +58,7 @@ static void update_idle(struct handle *handle)
 {
 	struct fs *fs = handle->file->fs;
 	msec_t now_ms = loop_now_ms(fs->loop);
+	msec_t age_ms = handle->content.append ? FILE_APPEND_AGE_MS : FILE_NUMBER_AGE_MS;
 	msec_t commit_ms = INT64_MAX;
 
 	if (!handle->content.written)
@@ -69,9 +70,8 @@ static void update_idle(struct handle *handle)
 	if (handle->dirty_ms && fs->options->commit_ms > 0)
 		commit_ms = now_ms + fs->options->commit_ms;
 	/* A busy log never pauses. */
-	if (handle->dirty_ms && handle->content.append &&
-	    commit_ms > handle->dirty_ms + FILE_APPEND_AGE_MS)
-		commit_ms = handle->dirty_ms + FILE_APPEND_AGE_MS;
+	if (handle->dirty_ms && handle_verdict(handle, ON_CHANGE, 0) == VERDICT_COMMIT_SOON)
+		commit_ms = msec_min(commit_ms, handle->dirty_ms + age_ms);
 	if (commit_ms < INT64_MAX)
 		idle_at(handle, commit_ms > now_ms ? commit_ms : now_ms);
 	else
@@ -151,6 +151,12 @@ static void start_next(struct file *file)
 		return;
 	}
 	file->node->lacks_writes = false;
+	handle->commit.yields = handle_verdict(handle, ON_SEND, 0) == VERDICT_YIELD &&
+				handle->seen.mzxid != SEEN_UNKNOWN;
+	if (content_size(&handle->content) > 0) {
+		handle->owes_value = false;
+		handle->remembered &= ~(uint32_t)CUT_SHORT;
+	}
 	content_commit_begin(&handle->content);
 	handle_changed(handle);
 	commit_proceed(handle);
@@ -179,12 +185,22 @@ static void enqueue(struct handle *handle)
 		start_next(file);
 }
 
+/* Only a handle that is not released can commit here, so the current one stays in the list. */
+static void announce_append(struct file *file)
+{
+	list_for_each (&file->handles, at)
+		handle_react(list_item(at, struct handle, link), ON_APPEND, 0, NULL, NULL);
+}
+
 void handle_commit(struct handle *handle, file_then_fn then, void *data)
 {
-	bool frozen = commit_is_under_way(&handle->commit);
+	const struct content *content = &handle->content;
+	bool frozen;
 
-	if (handle->needs_fsync)
-		handle_discard_unfinished(handle);
+	if (content->append && content->written && !content->draft.sized)
+		announce_append(handle->file);
+	frozen = commit_is_under_way(&handle->commit);
+	give_up(handle, handle_verdict(handle, ON_COMMIT, 0));
 	if (commit_is_late(&handle->commit)) {
 		if (then)
 			then(data, EIO);
@@ -192,7 +208,7 @@ void handle_commit(struct handle *handle, file_then_fn then, void *data)
 	}
 	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle)) {
 		if (then)
-			then(data, handle->is_discarded ? EIO : 0);
+			then(data, handle->discarded ? EIO : 0);
 		return;
 	}
 	if (frozen && !draft_is_empty(&handle->content.draft)) {
@@ -288,7 +304,8 @@ static int lose(struct handle *handle, int error)
 	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
 		 error == EIO ? "may be" : "is", strerror(error));
 	content_commit_failed(&handle->content, error);
-	handle->is_discarded |= file->fs->closing;
+	if (file->fs->closing)
+		handle->discarded = DISCARDED_FOR_END;
 	if (!handle->commit.is_reported)
 		keep_error(handle, error);
 	return error;
@@ -369,54 +386,90 @@ void commit_take_late(struct handle *handle)
 	handle_drop(handle);
 }
 
-void handle_release(struct handle *handle)
+/* ---- the other verdicts ---- */
+
+static void forget_draft(struct handle *handle)
 {
-	if (handle->needs_fsync)
-		handle_discard_unfinished(handle);
-	handle->released = true;
-	handle_hold(handle);
-	/* A write of a new file was refused (EFBIG): there never was a value. */
-	if (handle->origin == HANDLE_CREATES && handle->content.broken &&
-	    content_is_clean(&handle->content))
-		file_stillborn(handle->file);
-	handle_commit(handle, NULL, NULL);
-	if (handle_is_committing(handle) && !list_is_linked(&handle->released_link))
-		list_append(&handle->file->fs->files->released, &handle->released_link);
-	handle_drop(handle);
-}
-
-/* ---- the end of the mount ---- */
-
-bool handle_is_unfinished(const struct handle *handle)
-{
-	const struct content *content = &handle->content;
-
-	if (handle->released || handle->file->unlinked)
-		return false;
-	if (handle->commit.state == COMMIT_QUEUED || !list_is_empty(&handle->commit.waiting_next))
-		return false;
-	if (content->append && !content->draft.sized)
-		return false;
-	return !draft_is_empty(&content->draft) ||
-	       (handle->origin == HANDLE_CREATES && !handle_is_committing(handle));
-}
-
-void handle_discard_unfinished(struct handle *handle)
-{
-	struct file *file = handle->file;
-
-	if (!handle_is_unfinished(handle))
-		return;
-	log_warn("file", "%s: unfinished changes are discarded, because the mount is ending",
-		 file->node->path);
-	handle->is_discarded = true;
-	file->node->lacks_writes = true;
-	keep_error(handle, EIO);
 	content_discard_draft(&handle->content);
 	handle_changed(handle);
 	if (handle_is_committing(handle))
 		return;
 	due_drop(handle);
-	if (handle->origin == HANDLE_CREATES && !file->committing)
-		file_stillborn(file);
+	handle_give_up_creation(handle);
+}
+
+void handle_discard(struct handle *handle)
+{
+	struct file *file = handle->file;
+	bool is_ending = handle->remembered & NEEDS_FSYNC;
+
+	log_warn("file", "%s: unfinished changes are discarded, because %s", file->node->path,
+		 is_ending ? "the mount is ending" : "a process that had it open was killed");
+	handle->discarded = is_ending ? DISCARDED_FOR_END : DISCARDED_FOR_KILL;
+	/* After a kill, the file's next writer must not get the error. */
+	if (is_ending) {
+		file->node->lacks_writes = true;
+		keep_error(handle, EIO);
+	}
+	forget_draft(handle);
+}
+
+void handle_discard_unfinished(struct handle *handle)
+{
+	if (!handle_is_unfinished(handle))
+		return;
+	handle->remembered |= NEEDS_FSYNC;
+	handle_discard(handle);
+}
+
+/* Carry out the verdicts that lose a draft. */
+static void give_up(struct handle *handle, enum policy_verdict verdict)
+{
+	if (verdict == VERDICT_DISCARD) {
+		handle_discard(handle);
+	} else if (verdict == VERDICT_DROP) {
+		handle->content.truncating &= !handle->content.append;
+		forget_draft(handle);
+	}
+}
+
+void handle_react(struct handle *handle, enum policy_event event, uint32_t facts, file_then_fn then,
+		  void *data)
+{
+	enum policy_verdict verdict = handle_verdict(handle, event, facts);
+
+	if (verdict == VERDICT_COMMIT) {
+		handle_commit(handle, then, data);
+		return;
+	}
+	give_up(handle, verdict);
+	if (then)
+		then(data, 0);
+}
+
+void file_note_version(struct file *file, const struct zk_stat *stat, uint64_t turn)
+{
+	list_for_each (&file->handles, at) {
+		struct handle *handle = list_item(at, struct handle, link);
+		uint64_t own_turn = handle->seen.turn;
+
+		if (handle == file->committing || stat->mzxid <= handle->seen.mzxid)
+			continue;
+		if (turn > own_turn)
+			handle_react(handle, ON_NEWER, 0, NULL, NULL);
+		if (turn > own_turn && !content_is_clean(&handle->content))
+			continue;
+		handle_see(handle, stat);
+		handle->seen.turn = own_turn;
+	}
+}
+
+void handle_release(struct handle *handle)
+{
+	handle_hold(handle);
+	handle_react(handle, ON_RELEASE, 0, NULL, NULL);
+	handle->released = true;
+	if (handle_is_committing(handle) && !list_is_linked(&handle->released_link))
+		list_append(&handle->file->fs->files->released, &handle->released_link);
+	handle_drop(handle);
 }

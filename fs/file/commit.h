@@ -1,6 +1,7 @@
 #ifndef FS_COMMIT_H
 #define FS_COMMIT_H
 
+#include "fs/file/facts.h"
 #include "fs/file/handle.h"
 
 /*
@@ -22,6 +23,9 @@
  *	        |                    |
  *	        +------ outcome -----+
  *
+ * A commit that yields (fs/file/policy.h) sends the version that its handle has seen. If the file
+ * has a later value, that stays.
+ *
  * After a success, the due attributes (fs/file/due.h) are stored as a part of the commit.
  *
  * Nobody waits for the commit that a RELEASE begins, although the close(2) has
@@ -41,6 +45,16 @@
  */
 void handle_commit(struct handle *handle, file_then_fn then, void *data);
 
+/* Do what the policy says about the event. then (or NULL) gets 0 at once unless that commits. */
+void handle_react(struct handle *handle, enum policy_event event, uint32_t facts, file_then_fn then,
+		  void *data);
+
+/*
+ * The file has this version now, by the commit that had that turn; with UINT64_MAX, by one that may
+ * be later than all opens. This ends the truncations that must not erase it.
+ */
+void file_note_version(struct file *file, const struct zk_stat *stat, uint64_t turn);
+
 /* Wait for the commit under way only; then runs at once if there is none. */
 void handle_await(struct handle *handle, file_then_fn then, void *data);
 
@@ -50,13 +64,10 @@ void handle_changed(struct handle *handle);
 /* The kernel has released the handle: commit or discard what is uncommitted. */
 void handle_release(struct handle *handle);
 
-/*
- * Return whether a commit could publish a partial value: the handle is open, has changes other than
- * appends, and nobody has asked for their commit.
- */
-bool handle_is_unfinished(const struct handle *handle);
+/* Discard and log an unfinished draft: VERDICT_DISCARD. */
+void handle_discard(struct handle *handle);
 
-/* If so, discard and log those changes. The handle then fails with EIO. */
+/* If the handle is unfinished, discard its draft because the mount is ending. */
 void handle_discard_unfinished(struct handle *handle);
 
 #endif

@@ -178,11 +178,38 @@ static bool holds_base(const struct handle *handle, const struct zk_stat *stat)
 	return stat->mzxid == handle->content.base->mzxid;
 }
 
+static bool must_yield_to(const struct handle *handle, const struct zk_stat *stat)
+{
+	return handle->commit.yields && handle->content.rule != COMMIT_COMPARE &&
+	       stat->mzxid > handle->seen.mzxid && stat->data_length > 0;
+}
+
+/* A truncation counts as done before the later value was written, as on a local disk. */
+static void yield_to(struct handle *handle, const struct znode *later)
+{
+	struct content *content = &handle->content;
+
+	if (draft_size(&content->sending, 0) > 0) {
+		commit_fail(handle, ESTALE);
+		return;
+	}
+	if (content->sending.sized)
+		log_info("file", "%s: not truncated, because somebody has written to it meanwhile",
+			 handle->file->node->path);
+	content_commit_done(content, content->rule == COMMIT_WHOLE ? NULL : later->value);
+	handle_see(handle, &later->stat);
+	commit_succeed(handle, 0);
+}
+
 static void lay_over(struct handle *handle, const struct znode *newest)
 {
+	if (must_yield_to(handle, &newest->stat)) {
+		yield_to(handle, newest);
+		return;
+	}
 	switch (handle->content.rule) {
 	case COMMIT_WHOLE:
-		send_set(handle, NULL, -1);
+		send_set(handle, NULL, handle->commit.yields ? newest->stat.version : -1);
 		return;
 	case COMMIT_COMPARE:
 		if (holds_base(handle, &newest->stat))
@@ -308,6 +335,12 @@ static bool can_send_base_version(const struct handle *handle)
 	return !base_has_moved(handle) && handle->content.base->version != -1;
 }
 
+/* A handle that was to create the file has seen no version. */
+static bool can_send_seen_version(const struct handle *handle)
+{
+	return handle->seen.mzxid != 0 && handle->seen.version != -1;
+}
+
 void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
@@ -320,8 +353,10 @@ void commit_proceed(struct handle *handle)
 		commit_fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)
 		begin_create(handle);
-	else if (is_known && handle->content.rule == COMMIT_WHOLE)
+	else if (is_known && handle->content.rule == COMMIT_WHOLE && !handle->commit.yields)
 		send_set(handle, NULL, -1);
+	else if (is_known && handle->content.rule == COMMIT_WHOLE && can_send_seen_version(handle))
+		send_set(handle, NULL, handle->seen.version);
 	else if (is_known && handle->content.rule == COMMIT_COMPARE &&
 		 can_send_base_version(handle))
 		send_set(handle, NULL, handle->content.base->version);
@@ -396,8 +431,9 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	struct bytes path_bytes = created.path;
 	struct value *value = NULL;
 	struct zk_stat stat;
+	bool has_stat = stat_of_reply(handle, reply, &stat);
 
-	if (stat_of_reply(handle, reply, &stat)) {
+	if (has_stat) {
 		value = value_new(buf_bytes(&handle->commit.value), &stat);
 		if (is_create(handle)) {
 			znode_created(fs, path_bytes, buf_bytes(&handle->commit.value), &stat);
@@ -432,6 +468,9 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (file->unlinked && is_create(handle))
 		delete_again(fs, path, file->node->czxid);
 	content_commit_done(&handle->content, value);
+	handle_see(handle, has_stat ? &stat : NULL);
+	if (has_stat)
+		file_note_version(file, &stat, handle->commit.turn);
 	due_check_setuid(handle);
 	commit_succeed(handle, value ? value->mzxid : 0);
 	value_drop(value);
@@ -463,9 +502,9 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	int32_t code = reply->outcome == ZK_OUTCOME_REPLIED ? reply->code : ZK_OK;
 	bool moved = strcmp(path, file->node->path) != 0;
 	bool is_exclusive = handle->is_tethered || (handle->held.flags & O_EXCL);
-	bool may_lay_over =
-		handle->commit.delay != COMMIT_LATE_UNLOCKED &&
-		(handle->content.rule == COMMIT_OVER || handle->content.rule == COMMIT_APPEND);
+	bool may_lay_over = handle->commit.delay != COMMIT_LATE_UNLOCKED &&
+			    handle->content.rule != COMMIT_COMPARE &&
+			    (handle->content.rule != COMMIT_WHOLE || handle->commit.yields);
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
@@ -510,9 +549,9 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	path = commit_end_request(&handle->commit);
 	if (reply->outcome == ZK_OUTCOME_REPLIED)
 		handle->commit.losses = 0; /* the request does not break connections */
-	if (reply_errno(&plain) == 0)
-		take_success(handle, &plain, path);
-	else
+	if (reply_errno(&plain) != 0)
 		take_failure(handle, &plain, path);
+	else
+		take_success(handle, &plain, path);
 	free(path);
 }

@@ -45,6 +45,7 @@ struct commit {
 	struct list waiting;      /* the callers that wait for this commit */
 	struct list waiting_next; /* the callers that wait for the one after it */
 	/* While it is under way: */
+	bool yields; /* it must not replace a later value: VERDICT_YIELD */
 	enum commit_delay delay;
 	bool is_reported; /* an fsync has reported the delay, so no failure is reported again */
 	unsigned losses;  /* the number of lost connections that carried it */

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "src/base/assert.h"
+#include "src/base/text.h"
 
 void content_init(struct content *content, int open_flags, size_t size_max, size_t *open_size)
 {
@@ -150,6 +151,22 @@ static void lay(const struct draft *draft, struct bytes base, struct buf *ret_by
 void content_copy(const struct content *content, struct buf *ret_bytes)
 {
 	lay(&content->draft, shown_base(content), ret_bytes);
+}
+
+bool content_is_number(const struct content *content)
+{
+	uint8_t text[24];
+	size_t size = content_size(content);
+	const char *digits;
+
+	if (size >= sizeof(text))
+		return false;
+	draft_read(&content->draft, shown_base(content), 0, size, text);
+	text[size] = '\0';
+	if (strlen((char *)text) < size)
+		return false;
+	digits = text_trim((char *)text, " \t\r\n");
+	return *digits && !digits[strspn(digits, "0123456789")];
 }
 
 /* ---- writing ---- */

@@ -111,6 +111,9 @@ size_t content_size(const struct content *content);
  */
 struct bytes content_read(struct content *content, size_t offset, size_t size, struct buf *scratch);
 
+/* Whether the handle shows one decimal number, and else only white space. */
+bool content_is_number(const struct content *content);
+
 /* All that the handle shows; ret_bytes is emptied first. Reading this way has no effect. */
 void content_copy(const struct content *content, struct buf *ret_bytes);
 

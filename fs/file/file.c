@@ -9,9 +9,11 @@
 #include "fs/core/reply.h"
 #include "fs/core/znode_live.h"
 #include "fs/events/inject.h"
+#include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/handle.h"
+#include "fs/file/refresh.h"
 #include "fs/file/settle.h"
 #include "fs/file/sync.h"
 #include "fs/file/temporary.h"
@@ -27,8 +29,9 @@ struct operation {
 	int (*edit)(const struct operation *operation); /* for edit_now */
 	size_t offset;
 	size_t size;
-	void *data; /* WRITE: a copy, owned */
-	bool attr;  /* the answer is the attributes */
+	void *data;          /* WRITE: a copy, owned */
+	uint64_t lock_owner; /* FLUSH */
+	bool attr;           /* the answer is the attributes */
 	bool synchronous;
 	bool commits; /* fsync: its own commit goes through the leader, as a sync would */
 };
@@ -54,72 +57,12 @@ static void operation_free(struct operation *operation)
 
 /* ---- the newest version ---- */
 
-static bool can_refresh(const struct handle *handle)
-{
-	const struct file *file = handle->file;
-
-	return !file->unborn && !file->gone && !file->unlinked;
-}
-
-/* Offer a handle what znode_get has found, for a read at offset. Returns the remaining error. */
-static int take_found(struct handle *handle, size_t offset, int32_t code, int error,
-		      const struct znode *znode)
-{
-	const struct node *node = handle->file->node;
-	bool is_other = code == ZK_OK && node->czxid && znode->stat.czxid != node->czxid;
-
-	/* A file that was deleted elsewhere can be read on as it was. */
-	if (code == ZK_NONODE || is_other || !can_refresh(handle))
-		return handle->content.base ? 0 : ESTALE;
-	if (code == ZK_OK && content_wants_newest(&handle->content, offset))
-		error = file_admit_value(handle->file->fs, znode->value, handle->content.base);
-	if (code == ZK_OK && !error)
-		content_offer(&handle->content, znode->value, offset);
-	return error;
-}
-
-struct refreshing {
-	struct handle *handle;
-	file_then_fn then;
-	void *data;
-};
-
-static void on_refreshed(void *data, int32_t code, int error, struct znode *znode)
-{
-	struct refreshing refreshing = *(struct refreshing *)data;
-
-	free(data);
-	content_doubt(&refreshing.handle->content);
-	error = take_found(refreshing.handle, 0, code, error, znode);
-	content_doubt(&refreshing.handle->content);
-	refreshing.then(refreshing.data, error);
-}
-
-void file_refresh(struct handle *handle, file_then_fn then, void *data)
-{
-	struct refreshing refreshing = {handle, then, data};
-	struct znode *znode = handle->file->node->znode;
-	struct fs *fs = handle->file->fs;
-
-	/* A read asks for the newest version by itself; a write can't. */
-	if (!handle->writable || !handle->content.readable || !can_refresh(handle)) {
-		content_doubt(&handle->content);
-		then(data, 0);
-	} else if (znode && (znode->known & ZNODE_DATA) && znode_is_fresh(fs, znode)) {
-		/* The end of a lock's contender outdates the Stat, but not the value. */
-		on_refreshed(mem_dup(&refreshing, sizeof(refreshing)), ZK_OK, 0, znode);
-	} else {
-		znode_get_live(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT | ZNODE_DATA,
-			       on_refreshed, mem_dup(&refreshing, sizeof(refreshing)));
-	}
-}
-
 static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct operation *operation = data;
 
-	operation->run(operation,
-		       take_found(operation->handle, operation->offset, code, error, znode));
+	operation->run(operation, refresh_take_found(operation->handle, operation->offset, code,
+						     error, znode));
 }
 
 static void take_newest(struct operation *operation)
@@ -162,13 +105,13 @@ static bool must_ask(struct handle *handle, const struct viewer *caller, size_t 
 {
 	return content_wants_newest(&handle->content, offset) &&
 	       !take_draft(handle, caller, offset) && !take_remains(handle, offset) &&
-	       can_refresh(handle);
+	       refresh_is_possible(handle);
 }
 
 /* A stale mount can't tell whether its session has expired, and another has the locks by now. */
 static bool may_be_lost(const struct handle *handle)
 {
-	return handle->lost || handle->is_discarded ||
+	return handle->lost || handle->discarded ||
 	       (handle->lock_count > 0 && handle->file->fs->lacks_quorum);
 }
 
@@ -205,7 +148,7 @@ bool file_read_takes_newest(const struct fuse_file_info *fi, off_t offset)
 {
 	struct handle *handle = handle_of(fi);
 
-	return !may_be_lost(handle) && can_refresh(handle) &&
+	return !may_be_lost(handle) && refresh_is_possible(handle) &&
 	       content_wants_newest(&handle->content, (size_t)offset);
 }
 
@@ -259,12 +202,12 @@ static void on_committed(void *data, int error)
 	operation->run(operation, error);
 }
 
-static void commit_then(struct operation *operation,
+static void commit_then(struct operation *operation, enum policy_event event,
 			void (*run)(struct operation *operation, int error))
 {
 	operation->run = run;
 	request_awaits_change(operation->request, operation->handle->file->node->path);
-	handle_commit(operation->handle, on_committed, operation);
+	handle_react(operation->handle, event, 0, on_committed, operation);
 }
 
 /* ---- editing ---- */
@@ -277,7 +220,9 @@ static void note_edit(struct handle *handle, const struct viewer *caller, int er
 		list_prepend(&handle->file->handles, &handle->link);
 		handle->written_ms = msec_wall();
 		handle->was_edited = true;
-		handle->may_be_closed = false;
+		if (handle->opener != 0 && !handle->content.append)
+			writer_note(&handle->writer, handle->opener, caller->thread);
+		handle_react(handle, ON_WRITE, 0, NULL, NULL);
 		due_cancel(handle->file->node, ATTRS_MTIME);
 		due_clear_setuid(handle, caller);
 	}
@@ -318,13 +263,12 @@ static void edit_now(struct operation *operation, int error)
 	if (!error)
 		error = -operation->edit(operation);
 	if (error == EAGAIN) {
-		commit_then(operation, edit_now); /* what was appended goes first */
+		commit_then(operation, ON_SETTLE, edit_now); /* what was appended goes first */
 		return;
 	}
 	note_edit(handle, &operation->request->caller, error);
 	if (!error && (handle->content.synchronous || operation->synchronous)) {
-		handle->needs_fsync = false;
-		commit_then(operation, answer_committed);
+		commit_then(operation, ON_SYNC, answer_committed);
 	} else {
 		answer_committed(operation, error);
 	}
@@ -342,6 +286,7 @@ static int write_bytes(struct handle *handle, struct bytes bytes, size_t offset)
 {
 	if (handle->content.append)
 		return content_append(&handle->content, bytes);
+	handle->writer.position = (off_t)(offset + bytes_size(bytes));
 	return content_write(&handle->content, offset, bytes);
 }
 
@@ -416,20 +361,21 @@ static void run_flush(struct operation *operation, int error)
 
 	if (!error)
 		error = handle->error;
+	if (handle->discarded)
+		error = closer_discard_error(handle, operation->request->caller.thread);
 	handle->error = 0;
 	answer_committed(operation, error);
 }
 
-/* The file is revealed. It may have been written to meanwhile, or flushed by another process. */
+static void flush(struct operation *operation);
+
+/* The file is revealed. It may have been written to meanwhile. */
 static void on_revealed(void *data)
 {
 	struct operation *operation = data;
 
 	operation->handle->name = HANDLE_NAMED;
-	if (operation->handle->content.written)
-		commit_then(operation, run_flush);
-	else
-		run_flush(operation, 0);
+	flush(operation);
 }
 
 /* A sequential file has its name once it is made. */
@@ -442,49 +388,32 @@ static void run_named(struct operation *operation, int error)
 				 operation);
 }
 
-static bool flush_commits(const struct request *request, struct handle *handle, uint64_t owner)
+static void flush(struct operation *operation)
 {
-	pid_t closer = request->caller.thread;
-	bool needs_name = handle->name == HANDLE_HIDDEN && handle->origin == HANDLE_CREATES &&
-			  !handle->is_tethered;
-	bool has_bytes = handle->content.written || handle->duty.has_due ||
-			 handle_is_committing(handle) || needs_name;
-	bool is_emptied = handle_is_uncommitted(handle) && !handle->content.broken;
-	enum finding finding;
+	struct handle *handle = operation->handle;
+	const struct request *request = operation->request;
 
-	if (handle->writable && handle->opener == 0) {
-		handle->may_be_closed = true;
-		return has_bytes && owner == handle->first_owner;
-	}
-	if (has_bytes && opener_flush_commits(handle->opener, closer))
-		return true;
-	if (!has_bytes && !is_emptied)
-		return false;
-	finding = holder_find(&request->fs->files->holders, &handle->held, closer, handle->opener);
-	handle->may_be_closed = finding == FOUND_HIDDEN;
-	return finding == FOUND_NONE;
+	if (handle->discarded || request->answered ||
+	    !closer_commits(handle, request->caller.thread, operation->lock_owner))
+		run_flush(operation, 0);
+	else
+		commit_then(operation, ON_FINISH,
+			    handle->name == HANDLE_HIDDEN ? run_named : run_flush);
 }
 
 void file_flush(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
+	struct operation *operation = operation_new(request, handle);
 
 	note_owner(handle, fi);
+	operation->lock_owner = fi->lock_owner;
 	/* A timer may just have committed its bytes. */
 	request->awaits_readers |= handle->was_edited;
-	if (handle->is_discarded) {
-		request_reply_error(request, EIO);
-	} else if (handle->name == HANDLE_HIDDEN && handle->origin != HANDLE_CREATES) {
-		run_named(operation_new(request, handle), 0);
-	} else if (handle->name == HANDLE_HIDDEN &&
-		   flush_commits(request, handle, fi->lock_owner)) {
-		commit_then(operation_new(request, handle), run_named);
-	} else if (flush_commits(request, handle, fi->lock_owner)) {
-		commit_then(operation_new(request, handle), run_flush);
-	} else {
-		request_reply_error(request, handle->error);
-		handle->error = 0;
-	}
+	if (handle->name == HANDLE_HIDDEN && handle->origin != HANDLE_CREATES && !handle->discarded)
+		run_named(operation, 0);
+	else
+		flush(operation);
 }
 
 static void on_server_synced(struct request *request, const struct zk_reply *reply, void *data)
@@ -534,10 +463,8 @@ static void wait_for_file(struct operation *operation)
 	join_wait(join);
 	file_before_sync(file->fs, join_done, join);
 	if (!handle->writable) {
-		list_for_each (&file->handles, at)
-			list_item(at, struct handle, link)->needs_fsync = false;
 		join_wait(join);
-		file_settle_of(file, 0, join_done, join);
+		file_react(file, ON_SYNC, 0, join_done, join);
 		join_end(join);
 		return;
 	}
@@ -545,11 +472,10 @@ static void wait_for_file(struct operation *operation)
 		join_wait(join);
 		handle_await(file->committing, join_done, join);
 	}
-	handle->needs_fsync = false;
 	/* A commit that began before this call is no barrier for it. */
 	operation->commits = !draft_is_empty(&handle->content.draft);
 	join_wait(join);
-	handle_commit(handle, join_done, join);
+	handle_react(handle, ON_SYNC, 0, join_done, join);
 	join_end(join);
 }
 
@@ -560,7 +486,7 @@ void file_fsync(struct request *request, struct fuse_file_info *fi)
 	/* Its lost writes are reported now, and not again by the next fsync. */
 	if (handle->lost && handle->error == handle->file->error)
 		handle->file->error = 0;
-	if (handle->lost || handle->is_discarded)
+	if (handle->lost || handle->discarded)
 		request_reply_error(request, EIO);
 	else
 		wait_for_file(operation_new(request, handle));
@@ -624,7 +550,14 @@ void file_lseek(struct request *request, struct fuse_file_info *fi, off_t offset
 /* For the next two, offset is the new size. */
 static int edit_truncate(const struct operation *operation)
 {
-	return content_truncate(&operation->handle->content, operation->offset);
+	struct handle *handle = operation->handle;
+	int error = content_truncate(&handle->content, operation->offset);
+
+	if (!error && (operation->synchronous || handle->content.synchronous))
+		handle_see(handle, NULL); /* no value is later than a call that has not returned */
+	else if (!error && operation->offset == 0)
+		refresh_see_truncated(handle);
+	return error;
 }
 
 static int edit_extend(const struct operation *operation)
@@ -686,7 +619,7 @@ static void on_settled(void *data, int error)
 		if (error)
 			on_truncated(operation, error);
 		else
-			commit_then(operation, on_truncated);
+			commit_then(operation, ON_SETTLE, on_truncated);
 	}
 	node_drop(fs, node);
 	request_drop(request);
@@ -702,6 +635,8 @@ void file_truncate(struct request *request, struct node *node, struct fuse_file_
 		operation = operation_new(request, handle_of(fi));
 		operation->attr = true;
 		operation->edit = edit_truncate;
+		/* truncate(1) must empty a log however busy that is. */
+		operation->synchronous = file_flags_touch(operation->handle->held.flags);
 		operation->offset = (size_t)size;
 		edit_now(operation, 0);
 		return;

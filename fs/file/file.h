@@ -20,17 +20,7 @@ struct handle;
  * Some system calls use it all the same (fs/file/pages.c).
  *
  * Open, write and close are one setData, so that nobody sees a value half
- * written. A handle is committed
- *
- *  - by the FLUSH that the process which opened it sends at close(2)
- *    (fs/file/opener.h), by anybody's fsync, and with O_SYNC by each write(2);
- *  - by the FLUSH of its last descriptor (fs/file/holder.h): only that one commits a
- *    file that was created or emptied, and not written to;
- *  - before the file is opened for writing, renamed, or truncated by its path;
- *  - with O_APPEND, FILE_APPEND_AGE_MS after the first byte, for logs are held open;
- *    else when it has been idle for the time of the option commit;
- *  - by RELEASE; with O_APPEND also by the end of the mount (fs/ending.h).
- *
+ * written. The table in fs/file/policy.c decides when a handle is committed.
  * Until then, fs/file/view.h says who sees what.
  *
  * The znode of a new file is made together with its value, by the first commit.
@@ -106,7 +96,10 @@ void file_after_commit(struct node *node, file_then_fn then, void *data);
  */
 void file_after_released(struct fs *fs, file_then_fn then, void *data);
 
-/* A clean handle, which the caller holds, goes on from the newest version. */
+/*
+ * A lock was granted to a handle, which the caller holds. If it is clean, it goes on from the
+ * newest version. Truncations by open(2) yield to what earlier holders have written since.
+ */
 void file_refresh(struct handle *handle, file_then_fn then, void *data);
 /*
  * touch(1) of a file that has uncommitted data, or is unborn: its commit will date
@@ -130,10 +123,9 @@ void file_move(struct node *node, struct node *successor);
 void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);
 
 /*
- * The caller has made a directory, or a file with O_EXCL. A directory FILE.SUFFIX and a file
- * FILE.lock are how sqlite3 -vfs unix-dotfile and mailboxes lock FILE. So the handles of FILE that
- * the caller has open for reading and writing show the newest version next, as after a granted
- * flock.
+ * The caller has made a directory, or a file with O_EXCL. If its name is FILE.lock, that is how
+ * sqlite3 -vfs unix-dotfile and mailboxes lock FILE. So the handles of FILE that the caller has
+ * open for reading and writing show the newest version next, as after a granted flock.
  */
 void file_locked_by_name(struct fs *fs, const struct node *made, const struct viewer *caller);
 
@@ -153,6 +145,9 @@ void file_commit_finished(struct fs *fs, bool is_unmounted, file_then_fn then, v
 void file_discard_unfinished(struct fs *fs);
 /* Let only fsync commit the unfinished changes of a process's descendants, or with 0 of all. */
 void file_require_fsync(struct fs *fs, pid_t ancestor);
+
+/* Return whether the server will choose the end of an unborn file's name. */
+bool file_is_sequential(const struct node *node);
 
 /* Return whether the caller's process has the file open for writing. */
 bool file_is_written_by(const struct node *node, const struct viewer *caller);

@@ -275,6 +275,12 @@ bool file_is_written_by(const struct node *node, const struct viewer *caller)
 	return false;
 }
 
+bool file_flags_touch(int open_flags)
+{
+	return (open_flags & (O_ACCMODE | O_NONBLOCK | O_TRUNC | O_APPEND)) ==
+	       (O_WRONLY | O_NONBLOCK);
+}
+
 const struct zk_acls *file_acls(const struct fs *fs)
 {
 	return &fs->files->acls;
@@ -298,6 +304,11 @@ static size_t size_max(const struct file *file)
 static struct node *unborn_at(const struct node *dir, const struct list *link)
 {
 	return link == &dir->unborn ? NULL : list_item(link, struct file, unborn_link)->node;
+}
+
+bool file_is_sequential(const struct node *node)
+{
+	return zk_create_is_sequential(node->file->create_flags);
 }
 
 struct node *file_unborn_first(const struct node *dir)
@@ -328,12 +339,28 @@ void file_stillborn(struct file *file)
 	node_detach(file->fs, file->node);
 }
 
+void handle_give_up_creation(struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	if (!file->unborn)
+		return;
+	handle->origin = HANDLE_OPENED;
+	list_for_each (&file->handles, at) {
+		const struct handle *other = list_item(at, struct handle, link);
+
+		if (handle_is_uncommitted(other) || handle_is_committing(other))
+			return;
+	}
+	file_stillborn(file);
+}
+
 void file_locked_by_name(struct fs *fs, const struct node *made, const struct viewer *caller)
 {
 	const char *suffix = strrchr(made->path, '.');
 	const struct node *node;
 
-	if (!suffix || strchr(suffix, '/') || (!node_is_dir(made) && strcmp(suffix, ".lock") != 0))
+	if (!suffix || strcmp(suffix, ".lock") != 0)
 		return;
 	znode_end_recent(fs);
 	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
@@ -365,11 +392,23 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	content_init(&handle->content, open_flags, handle->writable ? size_max(file) : 0,
 		     &file->fs->budget.open_size);
 	file->fs->budget.open_size += handle_cost;
+	handle->owes_value = open_flags & O_TRUNC;
+	handle_see(handle, NULL);
 	heap_entry_init(&handle->idle);
 	list_init(&handle->released_link);
 	commit_init(&handle->commit);
 	list_prepend(&file->handles, &handle->link);
 	return handle;
+}
+
+void handle_see(struct handle *handle, const struct zk_stat *stat)
+{
+	handle->seen = (struct seen){
+		.mzxid = stat ? stat->mzxid : SEEN_UNKNOWN,
+		.version = stat ? stat->version : -1,
+		.is_empty = stat && stat->data_length <= 0,
+		.turn = handle->file->fs->files->queued_count,
+	};
 }
 
 struct handle *handle_of(const struct fuse_file_info *fi)

@@ -14,6 +14,7 @@
 #include "fs/file/holder.h"
 #include "fs/file/opener.h"
 #include "fs/file/view.h"
+#include "fs/file/writer.h"
 #include "src/base/buf.h"
 #include "src/base/heap.h"
 #include "src/base/list.h"
@@ -21,8 +22,7 @@
 #include "src/zk/acl.h"
 
 /*
- * Files and handles: the state behind fs/file/file.h, private to access.c, file.c,
- * open.c, create.c, pages.c, handle.c, commit.c, settle.c, view.c and the locks.
+ * Files and handles: the state behind fs/file/file.h, private to fs/file and the locks.
  *
  *  1. A struct file holds its node. It lives while it has handles, is unborn, or has
  *     an error that no fsync has reported.
@@ -37,6 +37,7 @@ enum {
 	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */
 	FILES_FAILED_MAX = 1024,
 	FILE_APPEND_AGE_MS = 1000,
+	FILE_NUMBER_AGE_MS = 500,
 	/* The client doesn't tell when its queue has room again, so it is tried after this. */
 	FILE_RETRY_MS = 50,
 };
@@ -114,15 +115,27 @@ struct handle_duty {
 	struct storing *after_ahead; /* the due_store that waits for that, or NULL */
 };
 
+/* Why a handle has lost its draft. All its reads and writes fail from then on. */
+enum handle_discard { DISCARDED_NOTHING, DISCARDED_FOR_END, DISCARDED_FOR_KILL };
+
+/* The version that a handle's truncation or creation replaces. Any after it is a later value. */
+struct seen {
+	zxid_t mzxid; /* SEEN_UNKNOWN: no value counts as later */
+	int32_t version;
+	bool is_empty;
+	uint64_t turn; /* files->queued_count when it was taken */
+};
+
+#define SEEN_UNKNOWN INT64_MAX
+
 struct handle {
 	struct list link; /* in file->handles */
 	struct file *file;
 	unsigned use_count;
 	bool released;             /* by the kernel */
 	struct list released_link; /* in files->released */
-	bool may_be_closed;        /* /proc did not tell whether its latest FLUSH was the last */
-	bool needs_fsync;          /* a close would discard its changes: fs/ending.h */
-	bool is_discarded; /* the end of the mount has cost it writes, so all its calls fail */
+	uint32_t remembered;       /* for fs/file/policy.h */
+	enum handle_discard discarded;
 
 	/* These fields describe the opener and its open call. */
 	bool writable;
@@ -133,11 +146,15 @@ struct handle {
 	struct held_file held;
 	uint64_t first_owner;  /* the lock owner of its first WRITE or FLUSH; 0: none yet */
 	struct node *runs;     /* held: the inode that execve(2) has opened by it; or NULL */
+	bool is_sequential;    /* the server chooses the end of its name */
 	bool is_tethered;      /* the znode that it creates ends with it */
 	struct tether *tether; /* from its create on, if is_tethered: fs/file/tether.h */
 
 	/* What it reads and writes: */
 	struct content content;
+	struct writer writer;
+	struct seen seen;
+	bool owes_value; /* open(2) has truncated or created the file; no bytes are committed yet */
 	size_t accounted;     /* its part of budget.dirty_size */
 	zxid_t moved_mzxid;   /* of the copy of its base that an own rename has made; or 0 */
 	bool looks_truncated; /* to the next stat of its process: fs/file/view.h */
@@ -172,6 +189,9 @@ int file_take_error(struct file *file);
 void file_born(struct file *file, zxid_t czxid);
 void file_stillborn(struct file *file);
 
+/* The handle no longer creates its file. If no other does, the file is stillborn. */
+void handle_give_up_creation(struct handle *handle);
+
 /* The file is unlinked, and holds that value (or NULL: none that is known) from now on. */
 void file_leave(struct file *file, struct value *remains);
 
@@ -183,6 +203,9 @@ struct value *file_newest_value(const struct file *file);
 
 /* Take an unborn file from the list of its directory: it is born, or gone. */
 void file_leave_dir(struct file *file);
+
+/* touch(1) and truncate(1) open with these flags, to change only the times or the size. */
+bool file_flags_touch(int open_flags);
 
 /* ---- handles ---- */
 
@@ -196,6 +219,9 @@ bool handle_is_alone(const struct handle *handle);
 
 /* Whether the server lacks anything of it: bytes, a truncation, attributes, or the file. */
 bool handle_is_uncommitted(const struct handle *handle);
+
+/* The handle's truncation replaces this version; with NULL, one that is not known. */
+void handle_see(struct handle *handle, const struct zk_stat *stat);
 
 /* Whether a commit of the handle is queued or under way. */
 bool handle_is_committing(const struct handle *handle);

@@ -8,6 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/core/signals.h"
+#include "src/base/mount_table.h"
+
 /* The lines that are needed come first: pos, flags, mnt_id, and since Linux 5.14 ino. */
 enum { TEXT_SIZE = 256, OCTAL = 8, DECIMAL = 10 };
 
@@ -15,8 +18,11 @@ enum { TEXT_SIZE = 256, OCTAL = 8, DECIMAL = 10 };
 enum { TELLING_FLAGS = O_ACCMODE | O_APPEND };
 
 struct search {
+	struct holders *holders;
 	const struct held_file *file;
 	int flags_mask;
+	pid_t closer;  /* its process */
+	pid_t process; /* the one that is being looked at */
 	unsigned descriptor_count;
 	bool lacks_inodes; /* an fdinfo was readable, but had no inode number */
 };
@@ -61,8 +67,39 @@ static bool is_ino(uint64_t shown, uint64_t ino)
 	return shown == ino || shown == (uint32_t)(ino ^ ino >> 32);
 }
 
+bool holder_confuses(const struct held_file *one, const struct held_file *other)
+{
+	return one->ino == other->ino && !((one->flags ^ other->flags) & TELLING_FLAGS);
+}
+
+/*
+ * All mounts of a tree have the same inode numbers. A stat(2) of /proc/PID/fd/N would be simpler,
+ * but on some kernels it waits for an execve(2) of that process, which may wait for this mount.
+ */
+static bool is_on_other_device(const struct search *search, const char *text)
+{
+	const char *field = strstr(text, "\nmnt_id:");
+	long id = field ? strtol(field + strlen("\nmnt_id:"), NULL, DECIMAL) : -1;
+	struct mount_table table;
+	bool is_other = false;
+	char path[64];
+
+	if (search->file->device == 0 || id == search->holders->mount_id)
+		return false;
+	(void)snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)search->process);
+	mount_table_init_from(&table, path);
+	for (size_t i = 0; i < table.count; i++)
+		is_other |= table.entries[i].id == id &&
+			    table.entries[i].device != search->file->device;
+	mount_table_release(&table);
+	if (!is_other)
+		search->holders->mount_id = id;
+	return is_other;
+}
+
 static enum finding look_at_fdinfo(struct search *search, const char *text)
 {
+	const struct held_file *file = search->file;
 	const char *flags = strstr(text, "\nflags:");
 	const char *ino = strstr(text, "\nino:");
 	long differences;
@@ -70,11 +107,15 @@ static enum finding look_at_fdinfo(struct search *search, const char *text)
 	search->lacks_inodes = flags && !ino;
 	if (!flags || !ino)
 		return FOUND_HIDDEN;
-	if (!is_ino(strtoull(ino + strlen("\nino:"), NULL, DECIMAL), search->file->ino))
+	if (!is_ino(strtoull(ino + strlen("\nino:"), NULL, DECIMAL), file->ino))
 		return FOUND_NONE;
-	differences = strtol(flags + strlen("\nflags:"), NULL, OCTAL) ^
-		      (search->file->flags & TELLING_FLAGS);
-	return differences & search->flags_mask ? FOUND_NONE : FOUND_HOLDER;
+	if (file->position && strtoll(text + strlen("pos:"), NULL, DECIMAL) != file->position)
+		return FOUND_NONE;
+	differences =
+		strtol(flags + strlen("\nflags:"), NULL, OCTAL) ^ (file->flags & TELLING_FLAGS);
+	if (differences & search->flags_mask)
+		return FOUND_NONE;
+	return is_on_other_device(search, text) ? FOUND_NONE : FOUND_HOLDER;
 }
 
 static enum finding look_at_descriptor(struct search *search, int dir, const char *name)
@@ -95,6 +136,7 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	char path[64];
 	DIR *dir;
 
+	search->process = process;
 	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)process);
 	dir = opendir(path);
 	if (!dir)
@@ -107,34 +149,106 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	return finding;
 }
 
-static void close_output(struct holders *holders)
+/* A process that begins to die during the search loses its descriptors, so that check is last. */
+static enum finding look_at_other(struct search *search, pid_t process)
 {
-	if (holders->output >= 0)
-		(void)close(holders->output); /* nothing was written */
-	holders->output = -1;
+	enum finding finding = look_at_process(search, process);
+
+	return finding != FOUND_HOLDER && signals_death_of(process).signal ? FOUND_HOLDER : finding;
+}
+
+/* ---- a glance ---- */
+
+static void forget_glanced(struct holders *holders)
+{
+	/* Nothing was written to these. */
+	for (int i = 0; i < HOLDER_GLANCE_MAX; i++) {
+		if (holders->fdinfos[i] >= 0)
+			(void)close(holders->fdinfos[i]);
+		holders->fdinfos[i] = -1;
+	}
+	if (holders->fdinfo_dir >= 0)
+		(void)close(holders->fdinfo_dir);
+	holders->fdinfo_dir = -1;
+}
+
+static enum finding glance_at_descriptor(struct search *search, int number)
+{
+	struct holders *holders = search->holders;
+	int *fdinfo = &holders->fdinfos[number];
+	char text[TEXT_SIZE] = "";
+	char name[16];
+	int error;
+
+	if (*fdinfo < 0) {
+		(void)snprintf(name, sizeof(name), "%d", number);
+		*fdinfo = openat(holders->fdinfo_dir, name, O_RDONLY | O_CLOEXEC);
+	}
+	error = *fdinfo < 0 ? -errno : read_text(*fdinfo, text);
+	if (error)
+		return error == -ENOENT ? FOUND_NONE : FOUND_HIDDEN;
+	search->descriptor_count++;
+	return look_at_fdinfo(search, text);
+}
+
+/* readdir(3) would list a thousand descriptors, which the kernel gives in ascending order. */
+static struct glance glance_at_list(struct search *search)
+{
+	const struct holders *holders = search->holders;
+	enum { ENTRY_SIZE = 24, ENTRY_COUNT = 2 + HOLDER_GLANCE_MAX + 2 };
+	alignas(struct dirent64) char entries[ENTRY_COUNT * ENTRY_SIZE + sizeof(struct dirent64)];
+	ssize_t size = lseek(holders->fdinfo_dir, 0, SEEK_SET) == 0
+			       ? getdents64(holders->fdinfo_dir, entries, ENTRY_COUNT * ENTRY_SIZE)
+			       : -1;
+	enum finding finding = size > 0 ? FOUND_NONE : FOUND_HIDDEN;
+
+	for (ssize_t at = 0; at < size && finding == FOUND_NONE;) {
+		const struct dirent64 *entry = (const void *)(entries + at);
+		long number = strtol(entry->d_name, NULL, DECIMAL);
+
+		at += entry->d_reclen;
+		if (number >= HOLDER_GLANCE_MAX)
+			return (struct glance){.has_descriptors = true};
+		if (entry->d_name[0] != '.' && number != STDOUT_FILENO)
+			finding = glance_at_descriptor(search, (int)number);
+	}
+	return (struct glance){.holds = finding == FOUND_HOLDER,
+			       .has_descriptors = search->descriptor_count > 0,
+			       .is_complete = finding != FOUND_HIDDEN};
+}
+
+static struct glance glance_again(struct search *search)
+{
+	/* Each shell redirection leaves the file there, so that is worth a look before the list. */
+	if (glance_at_descriptor(search, STDOUT_FILENO) == FOUND_HOLDER)
+		return (struct glance){.holds = true, .has_descriptors = true, .is_complete = true};
+	return glance_at_list(search);
 }
 
 /*
- * Each shell redirection leaves the file there, so that is worth a look before the whole list. The
- * fdinfo stays open for the script's next redirection. It can't be read after its process has
- * ended, even if another process has the same id by then.
+ * The files of /proc stay open for the same thread's next close. They show nothing after it has
+ * ended, even if another thread has the same id by then.
  */
-static bool is_output_of(struct holders *holders, struct search *search, pid_t process)
+struct glance holder_glance(struct holders *holders, const struct held_file *file, pid_t thread)
 {
-	char text[TEXT_SIZE] = "";
+	struct search search = {
+		.holders = holders, .file = file, .flags_mask = TELLING_FLAGS, .process = thread};
+	struct glance glance;
 	char path[64];
 
-	if (holders->output_of != process || read_text(holders->output, text) != 0) {
-		close_output(holders);
-		(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)process,
-			       STDOUT_FILENO);
-		holders->output = open(path, O_RDONLY | O_CLOEXEC);
-		holders->output_of = process;
-		if (read_text(holders->output, text) != 0)
-			return false;
+	if (holders->glanced == thread) {
+		glance = glance_again(&search);
+		if (glance.has_descriptors)
+			return glance;
 	}
-	return look_at_fdinfo(search, text) == FOUND_HOLDER;
+	forget_glanced(holders);
+	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)thread);
+	holders->fdinfo_dir = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	holders->glanced = thread;
+	return glance_again(&search);
 }
+
+/* ---- a search ---- */
 
 void holders_init(struct holders *holders)
 {
@@ -143,14 +257,17 @@ void holders_init(struct holders *holders)
 
 	holders->can_tell = look_at_process(&search, getpid()) != FOUND_HIDDEN;
 	holders->lacks_inodes = search.lacks_inodes;
-	holders->output = -1;
-	holders->output_of = 0;
+	holders->mount_id = -1;
+	holders->glanced = 0;
+	holders->fdinfo_dir = -1;
+	for (int i = 0; i < HOLDER_GLANCE_MAX; i++)
+		holders->fdinfos[i] = -1;
 	holders->loadavg = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
 }
 
 void holders_release(struct holders *holders)
 {
-	close_output(holders);
+	forget_glanced(holders);
 	if (holders->loadavg >= 0)
 		(void)close(holders->loadavg); /* nothing was written */
 }
@@ -179,23 +296,22 @@ static bool a_younger_may_hold(const struct holders *holders, struct search *sea
 		pid_t pid = (pid_t)strtol(entry->d_name, NULL, DECIMAL);
 
 		if (pid > 0 && is_between(pid, after, last))
-			holds = look_at_process(search, pid) == FOUND_HOLDER;
+			holds = pid != search->closer && look_at_other(search, pid) == FOUND_HOLDER;
 	}
 	(void)closedir(proc); /* nothing was written */
 	return holds;
 }
 
 enum finding holder_find(struct holders *holders, const struct held_file *file, pid_t closer,
-			 pid_t opener)
+			 bool skips_closer, pid_t opener)
 {
-	struct search search = {.file = file, .flags_mask = TELLING_FLAGS};
+	struct search search = {
+		.holders = holders, .file = file, .flags_mask = TELLING_FLAGS, .closer = closer};
 	enum finding finding = FOUND_NONE;
 
-	if (is_output_of(holders, &search, closer))
-		return FOUND_HOLDER;
-	if (opener != 0 && opener != closer)
-		finding = look_at_process(&search, opener);
-	if (finding == FOUND_NONE)
+	if (opener != 0)
+		finding = look_at_other(&search, opener);
+	if (finding == FOUND_NONE && !skips_closer)
 		finding = look_at_process(&search, closer);
 	if (finding != FOUND_NONE)
 		return finding;

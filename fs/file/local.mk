@@ -1,5 +1,6 @@
 fs_libfs_a_SOURCES += \
 	%D%/access.c %D%/access.h \
+	%D%/closer.c %D%/closer.h \
 	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
 	%D%/commit_send.c \
 	%D%/commit_state.c %D%/commit_state.h \
@@ -7,6 +8,7 @@ fs_libfs_a_SOURCES += \
 	%D%/create.c \
 	%D%/draft.c %D%/draft.h \
 	%D%/due.c %D%/due.h \
+	%D%/facts.c %D%/facts.h \
 	%D%/fence.c %D%/fence.h \
 	%D%/file.c %D%/file.h \
 	%D%/handle.c %D%/handle.h \
@@ -15,9 +17,12 @@ fs_libfs_a_SOURCES += \
 	%D%/opener.c %D%/opener.h \
 	%D%/owner.c %D%/owner.h \
 	%D%/pages.c \
+	%D%/policy.c %D%/policy.h \
+	%D%/refresh.c %D%/refresh.h \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \
 	%D%/temporary.c %D%/temporary.h \
 	%D%/tether.c %D%/tether.h \
 	%D%/ttl.c %D%/ttl.h \
-	%D%/view.c %D%/view.h
+	%D%/view.c %D%/view.h \
+	%D%/writer.c %D%/writer.h

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "fs/core/call.h"
@@ -80,6 +81,8 @@ void opening_set_value(struct opening *opening, struct value *value)
 {
 	value_drop(opening->value);
 	opening->value = value;
+	if (value)
+		opening->stat = value_stat(value);
 }
 
 bool opening_is_writing(const struct opening *opening)
@@ -95,7 +98,7 @@ static bool needs_owner(const struct opening *opening)
 
 /* ---- answering ---- */
 
-/* Say once that /proc does not tell what fs/file/opener.h and fs/file/holder.h need. */
+/* Say once that /proc does not tell what fs/file/closer.h needs. */
 static void check_writer(struct fs *fs, pid_t thread, pid_t process)
 {
 	const char *advice = "see CONTAINERS in zkfsd-operations(7)";
@@ -150,9 +153,35 @@ static void untake(struct handle *handle)
 	file_hold(file);
 	content_discard(&handle->content);
 	if (handle->origin == HANDLE_CREATES)
-		file_stillborn(file);
+		handle_give_up_creation(handle);
 	handle_release(handle);
 	file_drop(file);
+}
+
+/* uutils' cp opens its target twice, and writes only through the second descriptor. */
+static void supersede(const struct opening *opening, struct handle *handle)
+{
+	struct file *file = handle->file;
+
+	list_for_each (&file->handles, at) {
+		struct handle *other = list_item(at, struct handle, link);
+
+		if (other != handle && handle_is_unfinished(other))
+			handle_react(other, ON_REPLACED, facts_of_caller(other, opening->thread),
+				     NULL, NULL);
+	}
+	if (!handle->is_sequential || !file->unborn)
+		return;
+	/* Each open of a sequential name has a file of its own, and each thread its own job. */
+	list_for_each (&file->dir->unborn, at) {
+		struct file *earlier = list_item(at, struct file, unborn_link);
+		struct handle *other = list_item(earlier->handles.next, struct handle, link);
+
+		if (earlier != file && opening->thread != 0 &&
+		    other->viewer.thread == opening->thread &&
+		    strcmp(earlier->shown, file->shown) == 0)
+			handle_react(other, ON_REPLACED, DESCENDANT, NULL, NULL);
+	}
 }
 
 void opening_answer(struct opening *opening, int flags)
@@ -164,6 +193,9 @@ void opening_answer(struct opening *opening, int flags)
 
 	handle->viewer = caller;
 	handle->origin = opening->origin;
+	handle->owes_value |= opening->origin != HANDLE_OPENED;
+	handle_see(handle, &opening->stat);
+	handle->is_sequential = opening->mode.sequential;
 	handle->is_tethered = opening->mode.tethered;
 	handle->runs = opening->runs;
 	opening->runs = NULL;
@@ -196,6 +228,8 @@ void opening_answer(struct opening *opening, int flags)
 		taken = request_reply_open(opening->request, &opening->fi);
 	if (taken && (flags & O_TRUNC) && opening->origin != HANDLE_CREATES)
 		due_clear_setuid(handle, &handle->viewer);
+	if (taken && (flags & O_TRUNC))
+		supersede(opening, handle);
 	if (!taken)
 		untake(handle);
 	else if (handle->name == HANDLE_HIDDEN && opening->origin != HANDLE_CREATES)
@@ -434,6 +468,8 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 
 		error = budget_admit(&opening->fs->budget, is_new ? znode->value->size : 0);
 	}
+	if (code == ZK_OK && !error)
+		opening->stat = znode->stat;
 	if (code == ZK_OK && !error && (znode->known & ZNODE_DATA))
 		opening_set_value(opening, value_hold(znode->value));
 	join_done(opening->join, error);
@@ -451,6 +487,12 @@ static void on_settled(void *data, int error)
 		on_opened(opening, ESTALE);
 		return;
 	}
+	/* Whichever handle is committed first creates the file, with its whole value. */
+	if (node->file && node->file->unborn && (opening->flags & O_TRUNC)) {
+		opening->origin = HANDLE_CREATES;
+		opening_answer(opening, opening->flags);
+		return;
+	}
 	if (needs_value)
 		ahead_open(opening->fs, node);
 	opening->join = join_begin(on_opened, opening);
@@ -464,11 +506,12 @@ static void on_settled(void *data, int error)
 	join_end(opening->join);
 }
 
-/* touch(1) opens so, to set the times alone; should it write all the same, nothing is lost. */
-static bool is_touching(const struct opening *opening)
+/* The renewal of a TTL needs the znode, and so does a mode that the kernel has not checked. */
+static enum policy_event event_of(const struct opening *opening)
 {
-	return (opening->flags & (O_ACCMODE | O_NONBLOCK | O_TRUNC | O_APPEND)) ==
-	       (O_WRONLY | O_NONBLOCK);
+	bool needs_znode = opening->mode.ttl_ms || opening->credentials;
+
+	return (opening->flags & O_TRUNC) && !needs_znode ? ON_REPLACE : ON_REOPEN;
 }
 
 /* Nobody's reading or touching makes a part of a value public. */
@@ -516,8 +559,9 @@ void open_existing(struct opening *opening)
 		owner_confirm(opening->request, opening->node, on_owner, opening);
 	else if (!file)
 		on_settled(opening, 0);
-	else if (opening_is_writing(opening) && (!is_touching(opening) || opening->mode.ttl_ms))
-		file_settle_of(file, file->unborn ? 0 : opening->thread, on_settled, opening);
+	else if (opening_is_writing(opening) &&
+		 (!file_flags_touch(opening->flags) || opening->mode.ttl_ms))
+		file_react(file, event_of(opening), opening->thread, on_settled, opening);
 	else
 		open_without_writing(opening);
 }

@@ -13,7 +13,8 @@ struct opening {
 	struct node *runs;       /* held: the inode that execve(2) opens; or NULL */
 	struct join *join;
 	struct value *value;
-	uint64_t ino; /* of the inode that the kernel opens; 0: it is that of node */
+	struct zk_stat stat; /* of the version that is opened; zeros if there is none */
+	uint64_t ino;        /* of the inode that the kernel opens; 0: it is that of node */
 	pid_t thread;
 	enum retry retry;
 	int flags;

@@ -2,28 +2,12 @@
 
 enum { ANCESTORS_MAX = 1000 };
 
-bool opener_decides(pid_t opener, const struct process *caller, const struct process *leader)
+bool opener_has_ended(pid_t opener)
 {
-	if (opener == 0 || caller->group == 0)
-		return true;
-	if (caller->group == opener)
-		return true;
+	struct process leader = process_of_thread(opener);
+
 	/* Another process may have the id by now, but then as a thread of another group. */
-	return leader->group != opener || leader->is_dead;
-}
-
-bool opener_flush_commits(pid_t opener, pid_t caller_thread)
-{
-	struct process caller;
-	struct process leader;
-
-	if (opener == 0 || caller_thread == opener)
-		return true;
-	caller = process_of_thread(caller_thread);
-	if (caller.group == 0 || caller.group == opener)
-		return true;
-	leader = process_of_thread(opener);
-	return opener_decides(opener, &caller, &leader);
+	return leader.group != opener || leader.is_dead;
 }
 
 bool opener_is_process_of(pid_t opener, pid_t thread)

@@ -53,15 +53,8 @@ void join_end(struct join *join)
 
 /* ---- settling ---- */
 
-static bool is_meant(const struct handle *handle, pid_t thread)
-{
-	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle))
-		return false;
-	return thread == 0 || opener_is_process_of(handle->opener, thread);
-}
-
-/* The handles to be settled, held; NULL and 0 if there is none. */
-static struct handle **collect(struct file *file, pid_t thread, size_t *ret_count)
+/* The handles with a draft, held; NULL and 0 if there is none. */
+static struct handle **collect(struct file *file, size_t *ret_count)
 {
 	struct handle **handles = NULL;
 	size_t count = 0;
@@ -69,7 +62,7 @@ static struct handle **collect(struct file *file, pid_t thread, size_t *ret_coun
 	list_for_each (&file->handles, at) {
 		struct handle *handle = list_item(at, struct handle, link);
 
-		if (!is_meant(handle, thread))
+		if (!handle_is_uncommitted(handle) && !handle_is_committing(handle))
 			continue;
 		handles = mem_realloc(handles, (count + 1) * sizeof(*handles));
 		handles[count++] = handle;
@@ -80,10 +73,11 @@ static struct handle **collect(struct file *file, pid_t thread, size_t *ret_coun
 }
 
 /* A commit can fail at once and free its handle, so all are held until all have begun. */
-void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *data)
+void file_react(struct file *file, enum policy_event event, pid_t thread, file_then_fn then,
+		void *data)
 {
 	size_t count;
-	struct handle **handles = collect(file, thread, &count);
+	struct handle **handles = collect(file, &count);
 	struct join *join;
 
 	if (count == 0) {
@@ -94,7 +88,8 @@ void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *da
 	join = join_begin(then, data);
 	for (size_t i = 0; i < count; i++) {
 		join_wait(join);
-		handle_commit(handles[i], join_done, join);
+		handle_react(handles[i], event, facts_of_caller(handles[i], thread), join_done,
+			     join);
 	}
 	for (size_t i = 0; i < count; i++)
 		handle_drop(handles[i]);
@@ -105,7 +100,7 @@ void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *da
 void file_settle(struct node *node, file_then_fn then, void *data)
 {
 	if (node->file)
-		file_settle_of(node->file, 0, then, data);
+		file_react(node->file, ON_SETTLE, 0, then, data);
 	else
 		then(data, 0);
 }
@@ -160,8 +155,8 @@ bool file_settle_touched(struct node *node, const struct viewer *caller, file_th
 
 	if (!draft && !node_is_unborn(node))
 		return false;
-	if (draft && !draft->content.written && opener_is_process_of(draft->opener, caller->thread))
-		handle_commit(draft, then, data);
+	if (draft)
+		handle_react(draft, ON_TOUCH, facts_of_caller(draft, caller->thread), then, data);
 	else
 		then(data, 0);
 	return true;
@@ -186,14 +181,13 @@ static struct file **collect_files(struct files *files, size_t *ret_count)
 static void commit_finished(struct file *file, bool is_unmounted, struct join *join)
 {
 	size_t count;
-	struct handle **handles = collect(file, 0, &count);
+	struct handle **handles = collect(file, &count);
 
 	for (size_t i = 0; i < count; i++) {
 		struct handle *handle = handles[i];
 
 		join_wait(join);
-		if (!handle_is_unfinished(handle) || handle->lost ||
-		    (is_unmounted && handle->may_be_closed))
+		if (handle_verdict(handle, is_unmounted ? ON_UNMOUNT : ON_END, 0) == VERDICT_COMMIT)
 			handle_commit(handle, join_done, join);
 		else
 			handle_await(handle, join_done, join);
@@ -230,9 +224,11 @@ void file_require_fsync(struct fs *fs, pid_t ancestor)
 		list_for_each (&list_item(at, struct file, link)->handles, link) {
 			struct handle *handle = list_item(link, struct handle, link);
 
-			if (ancestor == 0 ||
-			    opener_is_ancestor(ancestor, process_of_thread(handle->opener).parent))
-				handle->needs_fsync = handle_is_unfinished(handle);
+			if (handle_is_unfinished(handle) &&
+			    (ancestor == 0 ||
+			     opener_is_ancestor(ancestor,
+						process_of_thread(handle->opener).parent)))
+				handle->remembered |= NEEDS_FSYNC;
 		}
 	}
 }
@@ -253,7 +249,7 @@ void file_unlinked(struct node *node)
 		file_leave_dir(file);
 	file_leave(file, file_newest_value(file));
 	/* The file is unlinked, so this sends nothing. */
-	file_settle_of(file, 0, NULL, NULL);
+	file_react(file, ON_SETTLE, 0, NULL, NULL);
 	file_drop(file);
 }
 

@@ -2,6 +2,7 @@
 #define FS_SETTLE_H
 
 #include "fs/file/handle.h"
+#include "fs/file/policy.h"
 
 /*
  * Settling: committing all that is uncommitted of a file, or of several, before
@@ -17,8 +18,9 @@ void join_wait(struct join *join);
 void join_done(void *join, int error); /* a file_then_fn; the first error counts */
 void join_end(struct join *join);
 
-/* Settle only what the process of this thread has written; all for thread 0. */
-void file_settle_of(struct file *file, pid_t thread, file_then_fn then, void *data);
+/* Let each draft of the file react to an event that the thread has caused. then may be NULL. */
+void file_react(struct file *file, enum policy_event event, pid_t thread, file_then_fn then,
+		void *data);
 
 /* A lock ends now. Commits that are late must not be sent again after that. */
 void file_unlocked(struct fs *fs);

@@ -9,6 +9,7 @@
 
 #include "fs/core/inval.h"
 #include "fs/core/reply.h"
+#include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/fence.h"
 #include "fs/file/settle.h"
@@ -311,7 +312,7 @@ static void settle_process(struct file *file, pid_t process, struct join *join)
 	if (process == 0)
 		return;
 	join_wait(join);
-	file_settle_of(file, process, join_done, join);
+	file_react(file, ON_UNLOCK, process, join_done, join);
 }
 
 /* Commit what was written under a lock, end it, and answer. request and flush may be NULL. */
@@ -345,10 +346,12 @@ void lock_flush(struct request *request, struct fuse_file_info *fi)
 	struct lock_owner owner = {.id = fi->lock_owner};
 	struct lock *lock = find_held(handle_of(fi)->file, owner);
 
-	if (lock)
-		release(lock, request, fi);
-	else
+	if (!lock) {
 		file_flush(request, fi);
+		return;
+	}
+	closer_before_unlock(lock->handle->file, request->caller.thread);
+	release(lock, request, fi);
 }
 
 static struct lock *find_of_handle(const struct handle *handle)
@@ -421,6 +424,7 @@ static void grant(void *data, int error)
 	lock->since_ms = msec_wall();
 	lock->handle->lock_count++;
 	update_fence(lock->handle);
+	handle_changed(lock->handle);
 	/* The last holder may have created names that no event reports. */
 	znode_end_recent(file->fs);
 	/* lseek(SEEK_END) goes by the size that the kernel has cached. */
@@ -537,8 +541,7 @@ static void take(struct request *request, struct handle *handle, const struct lo
 	list_init(&lock->callers);
 	list_append(&file->locks, &lock->link);
 	add_caller(lock, request);
-	/* A contender is a child of the file's znode, so that must be there. */
-	file_settle_of(file, file->unborn ? 0 : request->caller.thread, on_settled, lock);
+	file_react(file, ON_LOCK, request->caller.thread, on_settled, lock);
 }
 
 /* ---- asking for a lock again ---- */

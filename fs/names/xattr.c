@@ -504,8 +504,11 @@ static void on_settled(void *data, int error)
 
 static void run(struct op *op)
 {
-	/* An unborn file has no Stat and no ACL yet. Reading one doesn't make it public. */
-	if (node_is_unborn(op->node) && op->action == ACTION_GET)
+	/*
+	 * An unborn file has no Stat and no ACL yet. Reading one doesn't make it public, except
+	 * through the descriptor of a sequential file: that is how its writer learns the name.
+	 */
+	if (node_is_unborn(op->node) && op->action == ACTION_GET && !file_is_sequential(op->node))
 		op_fail(op, ENODATA);
 	else if (node_is_unborn(op->node))
 		file_settle(op->node, on_settled, op);

@@ -81,6 +81,7 @@ EXTRA_DIST += \
 	%D%/uring.py \
 	%D%/web-servers.py \
 	%D%/whole-tree.py \
+	%D%/writers.py \
 	%D%/zk_run.py \
 	%D%/zk.py \
 	%D%/zkfs.sh %D%/zkrun.sh

@@ -37,6 +37,10 @@ greedy () {
 	{ echo "$raw_names; from greedy import *" && cat; } | with_lib timeout 280 "$PYTHON" - "$@"
 }
 
+prereq_FDINFO_INO () {
+	grep -q '^ino:' /proc/self/fdinfo/0 || { echo "no inode numbers in fdinfo"; return 1; }
+}
+
 prereq_OWN_MEMORY () {
 	! grep -q -e __asan_init -e __tsan_init "$builddir/zkfsd" || { echo "the sanitizers need memory, too"; return 1; }
 }

@@ -10,6 +10,7 @@ import functools
 import os
 import pickle
 import select
+import signal
 import sys
 
 import trees
@@ -81,6 +82,22 @@ class Calls:
         with self.opened(path, flags, mode) as descriptor:
             if value:
                 os.write(descriptor, value)
+
+    def write_nested(self, path, value):
+        """Closes a copy of the descriptor halfway, as a nested redirection does."""
+        with self.opened(path, "WRONLY|TRUNC") as descriptor:
+            os.write(descriptor, value[:len(value) // 2])
+            os.close(os.dup(descriptor))
+            os.write(descriptor, value[len(value) // 2:])
+
+    def die_writing(self, path):
+        child = os.fork()
+        if child == 0:
+            try:
+                os.write(os.open(self.resolve(path), open_flags("WRONLY|TRUNC")), b"half")
+            finally:
+                os.kill(os.getpid(), signal.SIGKILL)
+        os.waitpid(child, 0)
 
     def truncate(self, path, size):
         os.truncate(self.resolve(path), size)

@@ -42,6 +42,10 @@ MUTATIONS = {
         1, "fs/file/content.c", "(offset == 0 && content->first_read_done)", "false"),
     "descriptor-survives-expiry": Mutation(
         2, "fs/file/settle.c", "link)->lost = true;", "link)->lost = false;"),
+    "killed-writer-commits": Mutation(
+        9, "fs/file/closer.c", "death.signal == 0 || death.signal == SIGPIPE", "true"),
+    "nested-close-commits": Mutation(
+        13, "fs/file/closer.c", "glance.holds ? KEEPS : 0", "0"),
     "sync-keeps-cache": Mutation(
         1, "fs/file/sync.c", "znode_check_again(fs);", ""),
 

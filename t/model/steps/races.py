@@ -82,6 +82,8 @@ READS = [(verb, path) for verb in ("stat", "read", "list", "watch")
 
 
 def rewrite_file(at):
+    if at % 3 == 1:
+        return [("die_writing", NAME), ("write_nested", NAME, PUBLIC[at % 2])], [NAME]
     return [("write", NAME, CREATE, 0o644, PUBLIC[at % 2])], [NAME]
 
 

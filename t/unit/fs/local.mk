@@ -15,6 +15,7 @@ unit_tests += \
 	%D%/test-fs-opener \
 	%D%/test-fs-overflow \
 	%D%/test-fs-path-ring \
+	%D%/test-fs-policy \
 	%D%/test-fs-predecessor \
 	%D%/test-fs-rename \
 	%D%/test-fs-retry \

@@ -66,12 +66,58 @@ static void a_shell_holds_its_output_until_it_redirects_it(void **state)
 
 		file.last_pid = holder_last_pid(&holders);
 		redirect(&shell, 0);
-		assert_int_equal(holder_find(&holders, &file, shell.pid, 0), FOUND_HOLDER);
-		assert_int_equal(holder_find(&holders, &file, shell.pid, 0), FOUND_HOLDER);
+		assert_true(holder_glance(&holders, &file, shell.pid).holds);
+		assert_true(holder_glance(&holders, &file, shell.pid).holds);
+		assert_int_equal(holder_find(&holders, &file, shell.pid, false, 0), FOUND_HOLDER);
 		redirect(&shell, 1);
-		assert_int_equal(holder_find(&holders, &file, shell.pid, 0), FOUND_NONE);
+		assert_false(holder_glance(&holders, &file, shell.pid).holds);
+		assert_int_equal(holder_find(&holders, &file, shell.pid, false, 0), FOUND_NONE);
 		end_shell(&shell);
 	}
+	holders_release(&holders);
+}
+
+static void a_descriptor_at_another_position_does_not_count(void **state)
+{
+	int fd = memfd_create("file", 0);
+	struct held_file file = {.flags = O_RDWR};
+	struct holders holders;
+	struct stat status;
+
+	holders_init(&holders);
+	if (!holders.can_tell)
+		skip();
+	assert_int_equal(write(fd, "abc", 3), 3);
+	assert_int_equal(fstat(fd, &status), 0);
+	file.ino = status.st_ino;
+	file.position = 3;
+	assert_true(holder_glance(&holders, &file, getpid()).holds);
+	file.position = 2;
+	assert_false(holder_glance(&holders, &file, getpid()).holds);
+	assert_int_equal(close(fd), 0);
+	holders_release(&holders);
+}
+
+static void a_glance_says_that_it_has_skipped_high_descriptors(void **state)
+{
+	int low = memfd_create("file", 0);
+	int high = fcntl(low, F_DUPFD, HOLDER_GLANCE_MAX);
+	struct held_file file = {.flags = O_RDWR};
+	struct holders holders;
+	struct glance glance;
+	struct stat status;
+
+	holders_init(&holders);
+	if (!holders.can_tell)
+		skip();
+	assert_int_equal(fstat(high, &status), 0);
+	assert_int_equal(close(low), 0);
+	file.ino = status.st_ino;
+	file.last_pid = holder_last_pid(&holders);
+	glance = holder_glance(&holders, &file, getpid());
+	assert_true(glance.has_descriptors && !glance.holds && !glance.is_complete);
+	assert_int_equal(holder_find(&holders, &file, getpid(), false, 0), FOUND_HOLDER);
+	assert_int_equal(close(high), 0);
 	holders_release(&holders);
 }
 
@@ -79,6 +125,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_shell_holds_its_output_until_it_redirects_it),
+		cmocka_unit_test(a_descriptor_at_another_position_does_not_count),
+		cmocka_unit_test(a_glance_says_that_it_has_skipped_high_descriptors),
 	};
 
 	return cmocka_run_group_tests_name("holders", tests, NULL, NULL);
