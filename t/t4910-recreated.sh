@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='a file is removed and created again while a change is on its way: only zkfsd protects the new one'
+test_description='a file is removed and created again while a change is on its way: zkfsd protects the new one, and elsewhere a write fails'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/past.sh"
 test_on_both_servers
@@ -72,29 +72,29 @@ test_expect_success 'two mounts use the relay' '
 
 test_expect_success 'an append' - <<\EOT
 	race /append "with_file m/append 'O_WRONLY | O_APPEND' 'write(f, b\"+\")'" &&
-	gives "failed new" "ok old+" "$result $(cli get /append)"
+	gives "failed new" "failed old+" "$result $(cli get /append)"
 EOT
 
 test_expect_success 'a compare-and-set' - <<\EOT
 	race /cas "with_file m/cas O_RDWR 'pwrite(f, read(f, 9).upper(), 0)'" &&
-	gives "failed new" "ok OLD" "$result $(cli get /cas)"
+	gives "failed new" "failed OLD" "$result $(cli get /cas)"
 EOT
 
 test_expect_success 'a write of a part, and one of the whole' - <<\EOT
 	race /partial "with_file m/partial O_WRONLY 'write(f, b\"O\")'" &&
-	gives "failed new" "ok Old" "$result $(cli get /partial)" &&
+	gives "failed new" "failed Old" "$result $(cli get /partial)" &&
 	race /whole "with_file m/whole 'O_WRONLY | O_TRUNC' 'write(f, b\"O\")'" &&
-	gives "failed new" "ok O" "$result $(cli get /whole)"
+	gives "failed new" "failed O" "$result $(cli get /whole)"
 EOT
 
 test_expect_success 'a write of the largest value' - <<\EOT
 	race /full "with_file plain/full 'O_WRONLY | O_TRUNC' 'write(f, bytes(1048523))'" &&
-	gives "failed 3" "ok 1048523" "$result $(zk stat /full dataLength)"
+	gives "failed 3" "failed 1048523" "$result $(zk stat /full dataLength)"
 EOT
 
 test_expect_success 'a truncation and a touch' - <<\EOT
 	race /cut "with_file m/cut O_WRONLY 'ftruncate(f, 2)'" &&
-	gives new ol "$(cli get /cut)" &&
+	gives "failed new" "failed ol" "$result $(cli get /cut)" &&
 	race /touch "touch -c plain/touch" &&
 	gives new old "$(cli get /touch)"
 EOT
@@ -136,7 +136,7 @@ test_expect_success 'the attributes user.zk.acl and user.zk.data' - <<\EOT
 EOT
 
 test_expect_success 'zkcli setAcl, which keeps the mode' '
-	echo old >m/kept &&
+	(umask 027 && echo old >m/kept) &&
 	race /kept "server_addr=$relay_addr && cli setAcl /kept world:anyone:ra" &&
 	gives "ok 0" "failed 1" "$result $(zk run <<-\END
 	print(len(zk.get_acls("/kept")[0]) - 1)
@@ -166,7 +166,7 @@ test_expect_success 'a directory that may not be read can still be removed' '
 test_expect_success 'the value of a directory is protected too' - <<\EOT
 	lines "create /valued old" "create /valued/f old" | cli &&
 	race "/valued /valued/f" "with_file plain/valued/.data 'O_WRONLY | O_TRUNC' 'write(f, b\"O\")'" &&
-	gives "failed new" "ok O" "$result $(cli get /valued)"
+	gives "failed new" "failed O" "$result $(cli get /valued)"
 EOT
 
 test_expect_success 'that value can be written after the mount has renamed the directory' '

@@ -150,9 +150,10 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 	}
 	fence_request(handle, version, &request);
 	/* The znode of a lock is a child of the file, so a fence proves the file's identity too. */
+	handle->commit.czxid = handle->fence ? 0 : czxid_to_write(handle, newest);
 	if (!handle->fence)
 		zk_request_expect(&request, bytes_of_text(handle->file->node->path),
-				  czxid_to_write(handle, newest));
+				  handle->commit.czxid);
 	handle->commit.version = version;
 	if (handle->origin == HANDLE_CREATED && version == 0 && !handle->fence)
 		due_store_ahead(handle, handle->commit.value.size, 1);
@@ -535,6 +536,28 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	}
 }
 
+/* Apache's server can't check the czxid of a set, but its reply shows which znode it has hit. */
+static bool has_hit_other_file(const struct handle *handle, const struct zk_reply *reply)
+{
+	struct zk_stat stat;
+
+	return !is_create(handle) && handle->commit.czxid != 0 &&
+	       stat_of_reply(handle, reply, &stat) && stat.czxid != handle->commit.czxid;
+}
+
+/* ESTALE would claim that nothing was changed. */
+static void take_wrong_hit(struct handle *handle, const char *path)
+{
+	struct file *file = handle->file;
+
+	log_warn("file", "%s: it was removed and created again, and a write has hit the new file",
+		 path);
+	znode_forget(file->fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
+	change_own_end(file->fs, own_change(handle), bytes_of_text(path), false);
+	file->gone = true;
+	commit_fail(handle, EIO);
+}
+
 static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct handle *handle = data;
@@ -551,6 +574,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 		handle->commit.losses = 0; /* the request does not break connections */
 	if (reply_errno(&plain) != 0)
 		take_failure(handle, &plain, path);
+	else if (has_hit_other_file(handle, &plain))
+		take_wrong_hit(handle, path);
 	else
 		take_success(handle, &plain, path);
 	free(path);

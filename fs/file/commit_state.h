@@ -5,6 +5,7 @@
 
 #include "src/base/buf.h"
 #include "src/base/list.h"
+#include "src/zk/record.h"
 
 /*
  * The state of a handle's commit. fs/file/commit.h says what a commit does.
@@ -54,6 +55,7 @@ struct commit {
 	enum commit_write write;
 	struct buf value;
 	int32_t version;
+	zxid_t czxid; /* of the znode that a set is meant for; 0: any */
 };
 
 void commit_init(struct commit *commit);
