@@ -136,16 +136,18 @@ test_expect_success 'during the last commits, a write fails and its close commit
 	EOF
 EOT
 
-test_expect_success 'after the last commits, the close of each copy of a descriptor fails' - <<\EOT
+test_expect_success 'after the last commits, a commit fails, and then the close of each copy of its descriptor' - <<\EOT
 	start_proxy proxy && test_when_finished 'stop_proxy proxy' &&
 	mount_zkfs later '' "$(cat proxy/addr)" && writer later "$(cat proxy/pid)" <<-\EOF
-	old("f", "probe")
-	fd, probe = begin("f", os.O_TRUNC), begin("probe", 0)
+	old("f", "synced", "probe")
+	fd, synced, probe = begin("f", os.O_TRUNC), begin("synced", os.O_TRUNC), begin("probe", 0)
 	freeze(int(args[2])), os.kill(mount, signal.SIGTERM)
 	wait_for(30, lambda: error_of(os.write, probe, b"more"))
-	assert error_of(os.close, os.dup(fd)) and error_of(os.close, fd)
+	assert not error_of(os.close, os.dup(fd)) and error_of(os.close, fd)
+	assert error_of(os.fsync, synced)
+	assert error_of(os.close, os.dup(synced)) and error_of(os.close, synced)
 	os.kill(int(args[2]), signal.SIGCONT), await_end()
-	assert values() == dict(f="old", probe="old"), values()
+	assert values() == dict(f="old", synced="old", probe="old"), values()
 	EOF
 EOT
 

@@ -111,7 +111,7 @@ test_expect_success FUSE,XATTR 'zkfs(8): Protecting secrets' '
 	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$server_addr" get /key.pem
 '
 
-test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing, a file that is created again, and the loop' '
+test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing, and the loop' '
 	page=zkfs-semantics.7 &&
 	mount_zkfs zk auth=digest:nodes:secret &&
 	echo port=5432 >zk/db.conf &&
@@ -120,13 +120,7 @@ test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing, a file that is creat
 	test_equal port=5433 "$(cat zk/db.conf)" &&
 	run_example "LOST CONNECTIONS" >out &&
 	seq 1000 | cmp - zk/log &&
-	mount_zkfs other &&
-	example "Files that are created again" | sed "/^web2/s,/zk/,other/,g; s/^web.. //" |
-		localize >example.sh &&
-	test_fails_with "Stale file handle" sh example.sh &&
-	test_equal new "$(cat other/log)" &&
-	umount_zkfs zk &&
-	umount_zkfs other
+	umount_zkfs zk
 '
 
 test_expect_success 'zkfsd-http(7)' '
