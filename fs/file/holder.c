@@ -195,10 +195,10 @@ static enum finding glance_at_descriptor(struct search *search, int number)
 static struct glance glance_at_list(struct search *search)
 {
 	const struct holders *holders = search->holders;
-	enum { ENTRY_SIZE = 24, ENTRY_COUNT = 2 + HOLDER_GLANCE_MAX + 2 };
-	alignas(struct dirent64) char entries[ENTRY_COUNT * ENTRY_SIZE + sizeof(struct dirent64)];
+	enum { ENTRY_SIZE = 24, LIST_SIZE = (2 + HOLDER_GLANCE_MAX + 2) * ENTRY_SIZE };
+	alignas(struct dirent64) char entries[LIST_SIZE + sizeof(struct dirent64)];
 	ssize_t size = lseek(holders->fdinfo_dir, 0, SEEK_SET) == 0
-			       ? getdents64(holders->fdinfo_dir, entries, ENTRY_COUNT * ENTRY_SIZE)
+			       ? getdents64(holders->fdinfo_dir, entries, LIST_SIZE)
 			       : -1;
 	enum finding finding = size > 0 ? FOUND_NONE : FOUND_HIDDEN;
 
