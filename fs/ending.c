@@ -5,6 +5,7 @@
 #include "fs/core/inval.h"
 #include "fs/core/signals.h"
 #include "fs/file/commit.h"
+#include "fs/file/outage.h"
 #include "fs/file/settle.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock.h"
@@ -92,6 +93,7 @@ static void await_users(uv_timer_t *timer)
 		return;
 	}
 	fs->closing = true;
+	outage_give_up(fs);
 	/* The files are committed and the session is closed in the time of one request. */
 	ending->deadline_ms = loop_now_ms(fs->loop) + fs->options->timeout_ms;
 	uv_timer_start(timer, on_deadline, (uint64_t)fs->options->timeout_ms, 0);

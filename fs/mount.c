@@ -16,6 +16,7 @@
 #include "fs/events/recall.h"
 #include "fs/failover.h"
 #include "fs/file/file.h"
+#include "fs/file/outage.h"
 #include "fs/file/temporary.h"
 #include "fs/gate.h"
 #include "fs/herd.h"
@@ -173,7 +174,7 @@ static void on_lost(struct mount *mount)
 	refusal_connection_changed(mount->refusal);
 	znode_note_loss(&mount->fs);
 	change_disconnected(&mount->fs);
-	file_disconnected(&mount->fs);
+	outage_begin(&mount->fs);
 	lock_connection_changed(&mount->fs);
 	if (!mount->fs.closing && !zk_client_is_moving(client_session(mount->fs.client)))
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
@@ -212,6 +213,7 @@ static void on_connected(struct mount *mount, bool new_session)
 		change_compare_all(&mount->fs);
 	else if (compares)
 		change_catch_up(&mount->fs);
+	outage_end(&mount->fs);
 }
 
 /* The client tells of older data when the session ends, or when the next one begins. */
@@ -263,7 +265,7 @@ static void on_expired(struct mount *mount)
 		 "session 0x%llx has expired: its ephemeral files and locks are gone, and open "
 		 "files fail",
 		 (unsigned long long)mount->session_id);
-	file_session_lost(fs);
+	outage_expire(fs);
 	contenders_session_lost(fs);
 	if (!fs->options->fails_on_expire)
 		return;

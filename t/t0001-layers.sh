@@ -84,8 +84,9 @@ events/
 	inject_move recall change_raise new_calls reach notifier prefetch turn inject change_one_shot
 	compare_names compare former moves change event_line inject_answer inject_follow readers
 file/
-	access commit_state draft content holder opener policy writer tether ttl view handle due facts
-	commit fence commit_send closer refresh settle temporary owner open create pages sync file
+	access commit_state draft content holder opener policy writer tether ttl view rescue handle due
+	facts doubt commit fence commit_send closer refresh settle outage temporary owner open create pages
+	sync file
 lock/
 	contender contenders lease lock_lease lock_range lock lock_check lock_holders lock_query
 past/

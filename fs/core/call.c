@@ -40,6 +40,8 @@ static enum system_call classify(long number, const unsigned long arguments[ARGU
 #endif
 	case SYS_openat:
 		return open_with(arguments[2]);
+	case SYS_close:
+		return CALL_CLOSE;
 	case SYS_execve:
 		return CALL_OPEN;
 #ifdef SYS_fstat
@@ -118,4 +120,27 @@ enum system_call call_of_thread(pid_t thread)
 	call = fgets(line, sizeof(line), file) ? parse(line) : CALL_UNKNOWN;
 	(void)fclose(file); /* nothing was written */
 	return call;
+}
+
+/* execve(2) closes descriptors before it maps the new program, and an exit after it has none. */
+static bool has_program(pid_t thread)
+{
+	bool has = false;
+	char line[256];
+	FILE *status;
+
+	(void)snprintf(line, sizeof(line), "/proc/%d/status", (int)thread);
+	status = fopen(line, "re");
+	if (!status)
+		return false;
+	while (!has && fgets(line, sizeof(line), status))
+		has = text_begins_with(line, "VmExe:") && strtol(line + strlen("VmExe:"), NULL, 10) > 0;
+	(void)fclose(status); /* nothing was written */
+	return has;
+}
+
+/* While execve(2) closes descriptors, it holds a lock for which the read of the call would wait. */
+bool call_is_close(pid_t thread)
+{
+	return has_program(thread) && call_of_thread(thread) == CALL_CLOSE;
 }

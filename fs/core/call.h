@@ -16,11 +16,15 @@ enum system_call {
 	CALL_STAT,     /* stat(2) or access(2) of a path */
 	CALL_READLINK, /* readlink(2) or readlinkat(2), of a program of our own architecture */
 	CALL_ONCE,     /* the program would get ESTALE: fstat(2), inotify_add_watch(2) and others */
+	CALL_CLOSE,    /* close(2) */
 };
 
 /* A thread is taken to fall asleep, or to make its next request, within this time. */
 enum { THREAD_DELAY_MS = 1000 };
 
 enum system_call call_of_thread(pid_t thread);
+
+/* Whether a thread that waits for a FLUSH is in close(2), and not in dup2(2), execve(2) or exit. */
+bool call_is_close(pid_t thread);
 
 #endif

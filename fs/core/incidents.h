@@ -15,6 +15,8 @@ struct incidents {
 	struct incident expired;
 	struct incident lock_lost;
 	struct incident gave_up; /* by onexpire=fail */
+	struct incident draft_saved;
+	struct incident draft_lost; /* it could not be saved */
 };
 
 static inline void incident_count(struct incident *incident)

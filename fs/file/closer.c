@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "fs/core/call.h"
 #include "fs/core/signals.h"
 #include "fs/file/commit.h"
 #include "fs/file/facts.h"
@@ -139,6 +140,11 @@ bool closer_commits(struct handle *handle, pid_t thread, uint64_t lock_owner)
 	if (verdict == VERDICT_DISCARD)
 		handle_discard(handle);
 	return verdict == VERDICT_COMMIT;
+}
+
+bool closer_must_wait(pid_t thread)
+{
+	return signals_death_of(thread).signal == 0 && !call_is_close(thread);
 }
 
 /* A supervisor that has written nothing, such as timeout(1), must keep its own exit status. */

@@ -16,6 +16,12 @@
 /* Return whether this FLUSH commits the handle. It may discard the draft instead. */
 bool closer_commits(struct handle *handle, pid_t thread, uint64_t lock_owner);
 
+/*
+ * Whether a closer waits for a late commit. close(2) reports the delay instead, and a killed process
+ * must be able to end.
+ */
+bool closer_must_wait(pid_t thread);
+
 /* The error of a FLUSH of a handle whose draft has been discarded. */
 int closer_discard_error(const struct handle *handle, pid_t thread);
 

@@ -9,6 +9,7 @@
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/zk/opcode.h"
 
 struct waiter {
 	struct list link;
@@ -18,6 +19,8 @@ struct waiter {
 
 static void time_out_queue(struct file *file);
 static void give_up(struct handle *handle, enum policy_verdict verdict);
+static void ask_for_commit(struct handle *handle, bool wants_patience, file_then_fn then,
+			   void *data);
 
 /* ---- idle handles ---- */
 
@@ -35,8 +38,8 @@ static void on_idle(uv_timer_t *timer)
 		if (handle->commit.state == COMMIT_PAUSED) {
 			commit_enter(&handle->commit, COMMIT_DECIDING);
 			commit_proceed(handle);
-		} else {
-			handle_react(handle, ON_SYNC, 0, NULL, NULL);
+		} else if (handle_verdict(handle, ON_SYNC, 0) == VERDICT_COMMIT) {
+			ask_for_commit(handle, true, NULL, NULL);
 		}
 	}
 	if (first)
@@ -110,9 +113,35 @@ static void wake(struct list *list, int error)
 	}
 }
 
+/* An ephemeral znode belongs to its session. */
+bool commit_may_be_patient(const struct handle *handle)
+{
+	const struct file *file = handle->file;
+
+	if (file->fs->closing)
+		return false;
+	return file->unborn ? !zk_create_is_ephemeral(file->create_flags)
+			    : file->node->stat.ephemeral_owner == 0;
+}
+
+void commit_note_contact(struct handle *handle)
+{
+	zxid_t zxid = zk_client_last_zxid(client_session(handle->file->fs->client));
+
+	if (handle->seen.mzxid != SEEN_UNKNOWN && handle->seen.mzxid > zxid)
+		zxid = handle->seen.mzxid;
+	handle->commit.contact_zxid = zxid;
+	handle->commit.is_guarded = false;
+}
+
 static void take_turn(struct handle *handle)
 {
 	commit_enter(&handle->commit, COMMIT_QUEUED);
+	handle->commit.begun_ms = loop_now_ms(handle->file->fs->loop);
+	handle->commit.is_patient = (handle->commit.wants_patience || handle->survives) &&
+				    !handle_is_barred(handle) && commit_may_be_patient(handle);
+	if (!handle->survives)
+		commit_note_contact(handle);
 	handle->commit.turn = ++handle->file->fs->files->queued_count;
 	list_append(&handle->file->queue, &handle->commit.queued);
 }
@@ -192,11 +221,14 @@ static void announce_append(struct file *file)
 		handle_react(list_item(at, struct handle, link), ON_APPEND, 0, NULL, NULL);
 }
 
-void handle_commit(struct handle *handle, file_then_fn then, void *data)
+static void ask_for_commit(struct handle *handle, bool wants_patience, file_then_fn then,
+			   void *data)
 {
 	const struct content *content = &handle->content;
 	bool frozen;
 
+	if (!handle->released)
+		handle->commit.wants_patience = wants_patience;
 	if (content->append && content->written && !content->draft.sized)
 		announce_append(handle->file);
 	frozen = commit_is_under_way(&handle->commit);
@@ -220,6 +252,16 @@ void handle_commit(struct handle *handle, file_then_fn then, void *data)
 		enqueue(handle);
 }
 
+void handle_commit(struct handle *handle, file_then_fn then, void *data)
+{
+	ask_for_commit(handle, false, then, data);
+}
+
+void handle_await_retry(struct handle *handle, file_then_fn then, void *data)
+{
+	add_waiter(&handle->commit.waiting_end, then, data);
+}
+
 void handle_await(struct handle *handle, file_then_fn then, void *data)
 {
 	if (!commit_is_under_way(&handle->commit))
@@ -235,6 +277,7 @@ void handle_await(struct handle *handle, file_then_fn then, void *data)
 void commit_finish(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
+	bool is_closed = handle->released || !list_is_empty(&handle->commit.waiting_end);
 	struct list done;
 
 	ASSERT(file->committing == handle);
@@ -247,11 +290,14 @@ void commit_finish(struct handle *handle, int error)
 	file_hold(file);
 	handle_hold(handle);
 	handle_changed(handle);
-	/* A handle that was released while its commit was late still has a draft. */
+	/* A handle that was closed while its commit was late still has a draft. */
 	if (!list_is_empty(&handle->commit.waiting_next) ||
-	    (handle->released && handle_is_uncommitted(handle))) {
+	    (is_closed && handle_is_uncommitted(handle))) {
 		list_splice(&handle->commit.waiting, &handle->commit.waiting_next);
+		list_splice(&handle->commit.waiting, &handle->commit.waiting_end);
 		take_turn(handle);
+	} else {
+		list_splice(&done, &handle->commit.waiting_end);
 	}
 	start_next(file);
 	start_blocked(file->fs->files);
@@ -293,7 +339,10 @@ static void keep_error(struct handle *handle, int error)
 static int lose(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
+	bool is_conflict = error == ESTALE && handle->content.committing &&
+			   handle->content.rule == COMMIT_COMPARE && !handle->commit.is_guarded;
 
+	handle_rescue(handle, is_conflict ? RESCUE_REFUSED : RESCUE_LOST);
 	due_drop(handle);
 	if (file->unborn)
 		file_stillborn(file);
@@ -330,60 +379,147 @@ static void on_due_stored(void *data, int error)
 	commit_finish(handle, error && !file->unlinked ? file->error : 0);
 }
 
+/* The value of an earlier commit is no later one. An append may have been laid over one. */
+static void pass_contact(struct handle *handle, zxid_t mzxid)
+{
+	if (mzxid == 0 || handle->content.rule == COMMIT_APPEND)
+		return;
+	handle->commit.contact_zxid = mzxid;
+	list_for_each (&handle->file->queue, at)
+		list_item(at, struct handle, commit.queued)->commit.contact_zxid = mzxid;
+}
+
 void commit_succeed(struct handle *handle, zxid_t mzxid)
 {
+	if (handle->commit.is_guarded && mzxid != 0)
+		log_info("file", "%s: what was written to it is stored now",
+			 handle->file->node->path);
+	pass_contact(handle, mzxid);
 	if (handle->origin == HANDLE_CREATED)
 		handle->origin = HANDLE_OPENED;
 	if (handle->file->unlinked)
 		due_drop(handle);
 	if (!handle->duty.has_due) {
 		commit_finish(handle, 0);
-	} else if (handle->lost || handle->file->gone) {
-		commit_fail(handle, handle->lost ? EIO : ESTALE);
+	} else if (handle_is_barred(handle) || handle->file->gone) {
+		commit_fail(handle, handle_is_barred(handle) ? EIO : ESTALE);
 	} else {
 		commit_enter(&handle->commit, COMMIT_STORING);
 		due_store(handle, mzxid, on_due_stored, handle);
 	}
 }
 
-/*
- * The commit under way is late: no server has been found for the timeout. So the
- * queued ones, which were never sent, fail; the one under way goes on.
- */
+/* ---- without a server ---- */
+
+static void time_out_queued(struct handle *handle)
+{
+	struct list done;
+
+	list_init(&done);
+	list_splice(&done, &handle->commit.waiting);
+	list_splice(&done, &handle->commit.waiting_end);
+	commit_enter(&handle->commit, COMMIT_IDLE);
+	handle_hold(handle);
+	wake(&done, lose(handle, ETIMEDOUT));
+	handle_changed(handle);
+	handle_drop(handle);
+}
+
+static void become_late(struct handle *handle)
+{
+	struct commit *commit = &handle->commit;
+
+	if (handle->file->fs->closing)
+		commit->is_patient = false;
+	if (!commit_is_late(commit)) {
+		commit->delay = COMMIT_LATE;
+		commit->is_guarded = true;
+		if (commit->state != COMMIT_SENT)
+			log_error("file", "%s: outcome unknown: its commit waits for a server",
+				  handle->file->node->path);
+	}
+	handle_hold(handle);
+	wake(&commit->waiting, EIO);      /* the change may have been made, or may still be */
+	wake(&commit->waiting_next, EIO); /* their bytes follow if it was */
+	if (!commit->is_patient)
+		wake(&commit->waiting_end, EIO);
+	handle_drop(handle);
+}
+
+static struct handle *first_queued_on_time(const struct file *file)
+{
+	list_for_each (&file->queue, at) {
+		struct handle *handle = list_item(at, struct handle, commit.queued);
+
+		if (!commit_is_late(&handle->commit))
+			return handle;
+	}
+	return NULL;
+}
+
+/* The commit under way is late. So are the queued ones, which fail unless they are patient. */
 static void time_out_queue(struct file *file)
 {
 	file_hold(file);
-	for (struct list *at; file->committing && (at = list_first(&file->queue));) {
-		struct handle *handle = list_item(at, struct handle, commit.queued);
-
-		commit_enter(&handle->commit, COMMIT_IDLE);
-		handle_hold(handle);
-		wake(&handle->commit.waiting, lose(handle, ETIMEDOUT));
-		handle_drop(handle);
+	for (struct handle *handle; file->committing && (handle = first_queued_on_time(file));) {
+		if (handle->commit.is_patient && !file->fs->closing)
+			become_late(handle);
+		else
+			time_out_queued(handle);
 	}
 	file_drop(file);
-}
-
-void commit_fail_or_retry(struct handle *handle, int error)
-{
-	if (error != EAGAIN) {
-		commit_fail(handle, error == ESHUTDOWN ? EIO : error);
-		return;
-	}
-	commit_enter(&handle->commit, COMMIT_PAUSED);
-	idle_at(handle, loop_now_ms(handle->file->fs->loop) + FILE_RETRY_MS);
 }
 
 void commit_take_late(struct handle *handle)
 {
 	handle_hold(handle);
-	if (!commit_is_late(&handle->commit))
-		handle->commit.delay = COMMIT_LATE;
-	wake(&handle->commit.waiting, EIO);      /* the change may have been made */
-	wake(&handle->commit.waiting_next, EIO); /* their bytes follow if it was */
+	become_late(handle);
 	time_out_queue(handle->file);
 	start_blocked(handle->file->fs->files);
 	handle_drop(handle);
+}
+
+void commit_fail_or_retry(struct handle *handle, int error)
+{
+	struct fs *fs = handle->file->fs;
+
+	if (error == EAGAIN) {
+		commit_enter(&handle->commit, COMMIT_PAUSED);
+		idle_at(handle, loop_now_ms(fs->loop) + FILE_RETRY_MS);
+	} else if (error == ETIMEDOUT && handle->commit.is_patient && !fs->session_live &&
+		   !fs->closing) {
+		commit_enter(&handle->commit, COMMIT_SUSPENDED);
+		commit_take_late(handle);
+	} else {
+		commit_fail(handle, error == ESHUTDOWN || handle->commit.is_in_doubt ? EIO : error);
+	}
+}
+
+void commit_resume(struct handle *handle)
+{
+	handle->commit.delay = COMMIT_ON_TIME;
+	if (handle->commit.state != COMMIT_SUSPENDED)
+		return;
+	commit_enter(&handle->commit, COMMIT_DECIDING);
+	commit_proceed(handle);
+}
+
+void commit_give_up(struct handle *handle)
+{
+	struct commit *commit = &handle->commit;
+
+	commit->is_patient = false;
+	if (commit->state == COMMIT_QUEUED) {
+		time_out_queued(handle);
+	} else if (commit->state == COMMIT_SUSPENDED) {
+		commit_enter(commit, COMMIT_DECIDING);
+		commit_fail_or_retry(handle, ETIMEDOUT);
+	} else {
+		/* Its request can't be called back, and no server may ever answer it. */
+		handle_rescue(handle, RESCUE_LOST);
+		commit->is_rescued = true;
+		wake(&commit->waiting_end, EIO);
+	}
 }
 
 /* ---- the other verdicts ---- */
@@ -405,6 +541,7 @@ void handle_discard(struct handle *handle)
 
 	log_warn("file", "%s: unfinished changes are discarded, because %s", file->node->path,
 		 is_ending ? "the mount is ending" : "a process that had it open was killed");
+	handle_rescue(handle, RESCUE_LOST);
 	handle->discarded = is_ending ? DISCARDED_FOR_END : DISCARDED_FOR_KILL;
 	/* After a kill, the file's next writer must not get the error. */
 	if (is_ending) {
@@ -422,6 +559,14 @@ void handle_discard_unfinished(struct handle *handle)
 	handle_discard(handle);
 }
 
+void handle_bar(struct handle *handle)
+{
+	if (!handle->survives || !handle_is_unfinished(handle))
+		return;
+	handle->survives = false;
+	handle_commit(handle, NULL, NULL); /* it fails */
+}
+
 /* Carry out the verdicts that lose a draft. */
 static void give_up(struct handle *handle, enum policy_verdict verdict)
 {
@@ -437,9 +582,10 @@ void handle_react(struct handle *handle, enum policy_event event, uint32_t facts
 		  void *data)
 {
 	enum policy_verdict verdict = handle_verdict(handle, event, facts);
+	bool reports_error = event & (ON_SYNC | ON_SETTLE | ON_TOUCH | ON_LOCK | ON_UNLOCK);
 
 	if (verdict == VERDICT_COMMIT) {
-		handle_commit(handle, then, data);
+		ask_for_commit(handle, !reports_error, then, data);
 		return;
 	}
 	give_up(handle, verdict);

@@ -34,8 +34,9 @@
  *
  * After a lost connection the client finds out what became of a request. A setData
  * that was not applied is sent again only after a look at the znode. A commit goes on when a caller
- * stops waiting (EINTR, ETIMEDOUT). A failed commit loses all that is uncommitted of the handle, is
- * logged once, and is reported by the next fsync of the file.
+ * stops waiting (EINTR, ETIMEDOUT), and may outlast its session (fs/file/outage.h). A failed commit
+ * drops all that is uncommitted of the handle, and saves it locally (fs/file/rescue.h). It is logged
+ * once, and is reported by the next fsync of the file.
  */
 
 /*
@@ -57,6 +58,12 @@ void file_note_version(struct file *file, const struct zk_stat *stat, uint64_t t
 
 /* Wait for the commit under way only; then runs at once if there is none. */
 void handle_await(struct handle *handle, file_then_fn then, void *data);
+
+/* If handle_is_retrying: wait until all that is written is committed, or is given up. */
+void handle_await_retry(struct handle *handle, file_then_fn then, void *data);
+
+/* A lost handle has refused a call, so an unfinished draft that has survived is incomplete. */
+void handle_bar(struct handle *handle);
 
 /* After each edit, commit, or loss: count the memory, and begin or end the idle time. */
 void handle_changed(struct handle *handle);

@@ -12,6 +12,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
+#include "fs/file/doubt.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
 #include "fs/file/tether.h"
@@ -45,6 +46,7 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	/* After a lost connection the path may name another znode, with the same version. */
 	request->connection_bound |= !is_create(handle);
 	request->losses = handle->commit.losses;
+	handle->commit.sent_after = zk_client_last_zxid(client_session(fs->client));
 	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
 	error = client_submit(fs->client, request, on_reply, handle, &id);
@@ -101,7 +103,7 @@ static bool end_read(struct handle *handle)
 	bool moved = strcmp(handle->commit.path, file->node->path) != 0;
 
 	free(commit_end_request(&handle->commit));
-	return !file->unlinked && !file->gone && !handle->lost && !moved;
+	return !file->unlinked && !file->gone && !handle_is_barred(handle) && !moved;
 }
 
 static void on_birth_prepared(void *data, int error)
@@ -202,15 +204,29 @@ static void yield_to(struct handle *handle, const struct znode *later)
 	commit_succeed(handle, 0);
 }
 
+/* Whether a whole value must be sent with a version. */
+static bool is_conditional(const struct handle *handle)
+{
+	return handle->commit.yields || handle->commit.is_guarded;
+}
+
+static bool is_guarded_from(const struct handle *handle, const struct zk_stat *stat)
+{
+	enum commit_rule rule = handle->content.rule;
+
+	return handle->commit.is_guarded && (rule == COMMIT_WHOLE || rule == COMMIT_OVER) &&
+	       stat->mzxid > handle->commit.contact_zxid;
+}
+
 static void lay_over(struct handle *handle, const struct znode *newest)
 {
-	if (must_yield_to(handle, &newest->stat)) {
+	if (must_yield_to(handle, &newest->stat) || is_guarded_from(handle, &newest->stat)) {
 		yield_to(handle, newest);
 		return;
 	}
 	switch (handle->content.rule) {
 	case COMMIT_WHOLE:
-		send_set(handle, NULL, handle->commit.yields ? newest->stat.version : -1);
+		send_set(handle, NULL, is_conditional(handle) ? newest->stat.version : -1);
 		return;
 	case COMMIT_COMPARE:
 		if (holds_base(handle, &newest->stat))
@@ -296,7 +312,7 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 		file->gone = true;
 		commit_fail(handle, ESTALE);
 	} else if (error) {
-		commit_fail(handle, error);
+		commit_fail_or_retry(handle, error);
 	} else {
 		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
 				       handle->content.was_read &&
@@ -342,14 +358,45 @@ static bool can_send_seen_version(const struct handle *handle)
 	return handle->seen.mzxid != 0 && handle->seen.version != -1;
 }
 
+static void on_refuted(void *data, int error)
+{
+	struct handle *handle = data;
+
+	free(commit_end_request(&handle->commit));
+	if (error) {
+		commit_fail_or_retry(handle, error);
+		return;
+	}
+	handle->commit.is_in_doubt = false;
+	commit_proceed(handle);
+}
+
+static void refute_last_write(struct handle *handle)
+{
+	struct commit *commit = &handle->commit;
+	struct zk_doubt doubt = {.base = commit->sent_after};
+
+	commit_begin_request(commit, COMMIT_READING, handle->file->node->path);
+	doubt.change = (struct zk_change){
+		.opcode = is_create(handle) ? ZK_OP_CREATE : ZK_OP_SET_DATA,
+		.path = bytes_of_text(commit->path),
+		.data = buf_bytes(&commit->value),
+		.version = commit->version,
+		.flags = is_create(handle) ? handle->file->create_flags : 0,
+	};
+	doubt_refute(handle->file->fs, &doubt, on_refuted, handle);
+}
+
 void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
 	/* An unborn file that needs no create is D/.data, and D may have got data meanwhile. */
-	bool is_known = !file->unborn && !file->unverified;
+	bool is_known = !file->unborn && !file->unverified && !handle->commit.is_guarded;
 
-	if (file->unlinked || handle->lost)
+	if (file->unlinked || handle_is_barred(handle))
 		commit_fail(handle, EIO);
+	else if (handle->commit.is_in_doubt)
+		refute_last_write(handle);
 	else if (file->gone)
 		commit_fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)
@@ -505,7 +552,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 	bool is_exclusive = handle->is_tethered || (handle->held.flags & O_EXCL);
 	bool may_lay_over = handle->commit.delay != COMMIT_LATE_UNLOCKED &&
 			    handle->content.rule != COMMIT_COMPARE &&
-			    (handle->content.rule != COMMIT_WHOLE || handle->commit.yields);
+			    (handle->content.rule != COMMIT_WHOLE || is_conditional(handle));
 
 	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
@@ -523,12 +570,19 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		handle->commit.losses = reply->losses;
 		handle->commit.delay = COMMIT_ON_TIME;
 		get_newest(handle);
+	} else if (reply->outcome == ZK_OUTCOME_EXPIRED && handle->survives &&
+		   handle->commit.is_patient && !moved) {
+		handle->commit.is_in_doubt = reply->sent;
+		commit_proceed(handle);
 	} else if (moved &&
 		   (code == ZK_NONODE || (code == ZK_BADVERSION && handle->commit.version == -1))) {
 		commit_proceed(handle); /* an own rename was faster */
 	} else if ((code == ZK_NODEEXISTS && is_create(handle) && !is_exclusive) ||
 		   (code == ZK_BADVERSION && may_lay_over)) {
 		get_newest(handle); /* lay it over the version that was faster */
+	} else if (reply->outcome == ZK_OUTCOME_TIMED_OUT ||
+		   (code == ZK_THROTTLEDOP && handle_has_patience(handle))) {
+		commit_fail_or_retry(handle, reply_errno(reply));
 	} else {
 		if (code == ZK_NONODE && !is_create(handle))
 			file->gone = true;

@@ -10,10 +10,11 @@ static const unsigned moves[] = {
 	[COMMIT_IDLE] = 1u << COMMIT_QUEUED,
 	[COMMIT_QUEUED] = 1u << COMMIT_DECIDING | 1u << COMMIT_IDLE,
 	[COMMIT_DECIDING] = 1u << COMMIT_READING | 1u << COMMIT_SENT | 1u << COMMIT_PAUSED |
-			    1u << COMMIT_STORING | 1u << COMMIT_IDLE,
+			    1u << COMMIT_SUSPENDED | 1u << COMMIT_STORING | 1u << COMMIT_IDLE,
 	[COMMIT_READING] = 1u << COMMIT_DECIDING,
 	[COMMIT_SENT] = 1u << COMMIT_DECIDING,
 	[COMMIT_PAUSED] = 1u << COMMIT_DECIDING,
+	[COMMIT_SUSPENDED] = 1u << COMMIT_DECIDING,
 	[COMMIT_STORING] = 1u << COMMIT_IDLE,
 };
 
@@ -23,6 +24,7 @@ void commit_init(struct commit *commit)
 	list_init(&commit->queued);
 	list_init(&commit->waiting);
 	list_init(&commit->waiting_next);
+	list_init(&commit->waiting_end);
 	buf_init(&commit->value, SIZE_MAX); /* the handle's content bounds it */
 }
 
@@ -44,6 +46,7 @@ void commit_enter(struct commit *commit, enum commit_state state)
 	buf_release(&commit->value);
 	commit->delay = COMMIT_ON_TIME;
 	commit->is_reported = false;
+	commit->is_patient = commit->is_rescued = commit->is_in_doubt = false;
 	commit->losses = 0;
 }
 
@@ -72,5 +75,7 @@ void commit_check(const struct commit *commit)
 	ASSERT((state == COMMIT_READING || state == COMMIT_SENT) == (commit->path != NULL));
 	ASSERT(state != COMMIT_IDLE || list_is_empty(&commit->waiting));
 	ASSERT(commit_is_under_way(commit) || list_is_empty(&commit->waiting_next));
-	ASSERT(commit_is_under_way(commit) || !commit_is_late(commit));
+	ASSERT(commit_is_under_way(commit) || commit->is_patient || !commit_is_late(commit));
+	ASSERT(commit->is_patient || list_is_empty(&commit->waiting_end));
+	ASSERT(state != COMMIT_SUSPENDED || (commit->is_patient && commit_is_late(commit)));
 }

@@ -13,7 +13,7 @@
  *	IDLE <--> QUEUED --> DECIDING --+--> STORING --> IDLE
  *	                      |    ^    +--------------> IDLE
  *	                      v    |
- *	               READING, SENT or PAUSED
+ *	         READING, SENT, PAUSED or SUSPENDED
  *
  * From DECIDING on, the commit is "under way", and its handle is file->committing.
  */
@@ -24,6 +24,7 @@ enum commit_state {
 	COMMIT_READING,  /* it waits for the newest version, or for the ACL to inherit */
 	COMMIT_SENT,     /* it waits for the outcome of its write */
 	COMMIT_PAUSED,   /* it waits for space in the client's queue */
+	COMMIT_SUSPENDED, /* it is patient, and waits for a server: fs/file/outage.h */
 	COMMIT_STORING,  /* the server has the value, and the due attributes follow */
 };
 
@@ -35,9 +36,11 @@ enum commit_write {
 
 enum commit_delay {
 	COMMIT_ON_TIME,
-	COMMIT_LATE,          /* no server has answered for the timeout, so nobody waits any more */
+	COMMIT_LATE,          /* no server has answered for the timeout */
 	COMMIT_LATE_UNLOCKED, /* it is late, and a lock of this mount has ended since */
 };
+
+enum { COMMIT_PATIENCE_MS = 60000 };
 
 struct commit {
 	enum commit_state state;
@@ -45,9 +48,17 @@ struct commit {
 	uint64_t turn;            /* files->queued_count when it was queued */
 	struct list waiting;      /* the callers that wait for this commit */
 	struct list waiting_next; /* the callers that wait for the one after it */
+	/* For fs/file/outage.h: */
+	struct list waiting_end; /* the closes that still wait, although it is late */
+	msec_t begun_ms;
+	enum commit_delay delay;
+	bool wants_patience; /* the latest caller that has asked for a commit reports no error */
+	bool is_patient;
+	bool is_guarded;
+	zxid_t contact_zxid; /* a value that is stored after it is a later one */
 	/* While it is under way: */
 	bool yields; /* it must not replace a later value: VERDICT_YIELD */
-	enum commit_delay delay;
+	bool is_rescued; /* its draft was saved while the outcome was unknown: fs/file/rescue.h */
 	bool is_reported; /* an fsync has reported the delay, so no failure is reported again */
 	unsigned losses;  /* the number of lost connections that carried it */
 	char *path; /* of the request, while READING or SENT; a rename may change the file's */
@@ -56,6 +67,8 @@ struct commit {
 	struct buf value;
 	int32_t version;
 	zxid_t czxid; /* of the znode that a set is meant for; 0: any */
+	zxid_t sent_after; /* its transaction has a greater zxid */
+	bool is_in_doubt;  /* its session has expired before the reply: fs/file/doubt.h */
 };
 
 void commit_init(struct commit *commit);

@@ -153,6 +153,22 @@ void content_copy(const struct content *content, struct buf *ret_bytes)
 	lay(&content->draft, shown_base(content), ret_bytes);
 }
 
+static bool only_appends(const struct draft *draft)
+{
+	return !draft->sized && draft->extent == 0 && draft->size == 0;
+}
+
+void content_copy_uncommitted(const struct content *content, struct buf *ret_bytes)
+{
+	if (!only_appends(&content->sending) || !only_appends(&content->draft)) {
+		content_copy(content, ret_bytes);
+		return;
+	}
+	buf_reset(ret_bytes);
+	buf_append(ret_bytes, content->sending.tail.data, content->sending.tail.size);
+	buf_append(ret_bytes, content->draft.tail.data, content->draft.tail.size);
+}
+
 bool content_is_number(const struct content *content)
 {
 	uint8_t text[24];

@@ -48,7 +48,7 @@ uint32_t facts_of_handle(const struct handle *handle)
 	       fact_if(handle->content.append, APPENDS) | fact_if(handle->is_tethered, TETHERED) |
 	       fact_if(file->unborn, UNBORN) |
 	       fact_if(file->unborn && !file->node->attached, NAMELESS) |
-	       fact_if(handle->lock_count > 0, LOCKED) | fact_if(handle->lost, LOST);
+	       fact_if(handle->lock_count > 0, LOCKED) | fact_if(handle_is_barred(handle), LOST);
 }
 
 uint32_t facts_of_caller(const struct handle *handle, pid_t thread)

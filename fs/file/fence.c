@@ -21,6 +21,11 @@ void fence_set(struct handle *handle, const char *path)
 	handle->content.fenced_size_max = path ? value_size_max(handle) : SIZE_MAX;
 }
 
+bool fence_covers(const struct handle *handle)
+{
+	return handle->fence;
+}
+
 void fence_request(struct handle *handle, int32_t version, struct zk_request *ret_request)
 {
 	struct bytes path = bytes_of_text(handle->file->node->path);

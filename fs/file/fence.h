@@ -15,6 +15,9 @@
 /* Later commits depend on this znode; NULL: on none. path must stay valid until the next call. */
 void fence_set(struct handle *handle, const char *path);
 
+/* Whether the handle's commit depends on a lock. */
+bool fence_covers(const struct handle *handle);
+
 /* The request that sets the file's data to handle->commit.value. */
 void fence_request(struct handle *handle, int32_t version, struct zk_request *ret_request);
 

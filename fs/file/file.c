@@ -240,6 +240,7 @@ static int check_writable(struct handle *handle, size_t size)
 		handle_discard_unfinished(handle);
 		return EIO;
 	}
+	handle_bar(handle);
 	if (may_be_lost(handle))
 		return EIO;
 	if (file->gone)
@@ -358,11 +359,18 @@ void file_write(struct request *request, struct fuse_file_info *fi, const void *
 static void run_flush(struct operation *operation, int error)
 {
 	struct handle *handle = operation->handle;
+	struct request *request = operation->request;
 
+	if (error && handle_is_retrying(handle) && !request->answered &&
+	    closer_must_wait(request->caller.thread)) {
+		request_awaits_change(request, handle->file->node->path);
+		handle_await_retry(handle, on_committed, operation);
+		return;
+	}
 	if (!error)
 		error = handle->error;
 	if (handle->discarded)
-		error = closer_discard_error(handle, operation->request->caller.thread);
+		error = closer_discard_error(handle, request->caller.thread);
 	handle->error = 0;
 	answer_committed(operation, error);
 }
@@ -483,6 +491,7 @@ void file_fsync(struct request *request, struct fuse_file_info *fi)
 {
 	struct handle *handle = handle_of(fi);
 
+	handle_bar(handle);
 	/* Its lost writes are reported now, and not again by the next fsync. */
 	if (handle->lost && handle->error == handle->file->error)
 		handle->file->error = 0;

@@ -129,12 +129,6 @@ void file_renamed(struct node *node, const struct value *copied, zxid_t zxid);
  */
 void file_locked_by_name(struct fs *fs, const struct node *made, const struct viewer *caller);
 
-/* The connection is lost: each file is looked at again before it is written to. */
-void file_disconnected(struct fs *fs);
-
-/* The session has expired: the handles that were opened in it answer EIO from now on. */
-void file_session_lost(struct fs *fs);
-
 /*
  * The mount is ending: commit closed files and appends, wait for the commits under way, then run
  * then. The changes of lost handles fail. An unmount drops the RELEASEs that the mount has not

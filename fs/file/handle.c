@@ -36,6 +36,10 @@ struct files *files_new(struct fs *fs)
 	ASSERT(zk_acls_parse(fs->options->acl, &files->acl_memory, &files->acls) == 0);
 	(void)uv_timer_init(&fs->loop->uv, &files->timer); /* never fails */
 	files->timer.data = files;
+	files->outage_timer = mem_alloc(sizeof(*files->outage_timer));
+	(void)uv_timer_init(&fs->loop->uv, files->outage_timer); /* never fails */
+	files->outage_timer->data = files;
+	files->rescue = rescue_new(fs);
 	return files;
 }
 
@@ -49,8 +53,10 @@ void files_free(struct files *files)
 	for (struct list *at; (at = list_first(&files->all));) {
 		struct file *file = list_item(at, struct file, link);
 
-		for (struct list *link; (link = list_first(&file->handles));)
+		for (struct list *link; (link = list_first(&file->handles));) {
+			handle_rescue(list_item(link, struct handle, link), RESCUE_LOST);
 			handle_free(list_item(link, struct handle, link));
+		}
 		file_free(file);
 	}
 	tether_free_all(files->fs);
@@ -59,7 +65,10 @@ void files_free(struct files *files)
 	ttl_release(&files->with_ttl);
 	access_release(&files->access);
 	buf_release(&files->acl_memory);
+	rescue_free(files->rescue);
 	files->fs->files = NULL;
+	files->outage_timer->data = files->outage_timer;
+	uv_close((uv_handle_t *)files->outage_timer, loop_free_data);
 	uv_close((uv_handle_t *)&files->timer, loop_free_data);
 }
 
@@ -377,6 +386,11 @@ void file_locked_by_name(struct fs *fs, const struct node *made, const struct vi
 
 /* ---- a handle ---- */
 
+static unsigned count_older(const struct fs *fs)
+{
+	return zk_client_older(client_session(fs->client))->count;
+}
+
 struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 {
 	struct handle *handle = mem_zalloc(sizeof(*handle));
@@ -386,6 +400,7 @@ struct handle *handle_new(struct file *file, int open_flags, pid_t opener)
 	unlist_failed(file);
 	handle->file = file;
 	handle->opener = opener;
+	handle->older_count = count_older(file->fs);
 	handle->writable = (open_flags & O_ACCMODE) != O_RDONLY;
 	handle->written_ms = msec_wall();
 	handle->read_ms = loop_now_ms(file->fs->loop);
@@ -459,6 +474,40 @@ bool handle_is_uncommitted(const struct handle *handle)
 bool handle_is_committing(const struct handle *handle)
 {
 	return handle->commit.state != COMMIT_IDLE;
+}
+
+/* After a restore, no zxid tells which values are later ones. */
+bool handle_is_barred(const struct handle *handle)
+{
+	return handle->lost &&
+	       (!handle->survives || handle->older_count != count_older(handle->file->fs));
+}
+
+bool handle_has_patience(const struct handle *handle)
+{
+	return handle->commit.is_patient &&
+	       loop_now_ms(handle->file->fs->loop) - handle->commit.begun_ms < COMMIT_PATIENCE_MS;
+}
+
+bool handle_is_retrying(const struct handle *handle)
+{
+	return handle->commit.is_patient && commit_is_late(&handle->commit);
+}
+
+void handle_rescue(const struct handle *handle, enum rescue_kind kind)
+{
+	const struct file *file = handle->file;
+	struct buf bytes;
+
+	if (file->unlinked || (handle->commit.is_rescued && draft_is_empty(&handle->content.draft)))
+		return;
+	buf_init(&bytes, SIZE_MAX);
+	content_copy_uncommitted(&handle->content, &bytes);
+	if (bytes.size > 0)
+		rescue_save(file->fs->files->rescue, kind, file->node->path, handle->viewer.user,
+			    &bytes);
+	else
+		buf_release(&bytes);
 }
 
 static void free_unneeded_handle(struct handle *handle)

@@ -13,6 +13,7 @@
 #include "fs/file/file.h"
 #include "fs/file/holder.h"
 #include "fs/file/opener.h"
+#include "fs/file/rescue.h"
 #include "fs/file/view.h"
 #include "fs/file/writer.h"
 #include "src/base/buf.h"
@@ -55,6 +56,8 @@ struct files {
 	uint64_t queued_count; /* of commits, ever */
 	struct heap idle;      /* struct handle, by the time of its next commit or retry */
 	uv_timer_t timer;
+	uv_timer_t *outage_timer; /* fs/file/outage.h */
+	struct rescue *rescue;
 	struct list tethers;     /* fs/file/tether.h */
 	struct list temporaries; /* fs/file/temporary.h */
 	struct map access;       /* fs/file/access.h */
@@ -167,6 +170,8 @@ struct handle {
 	unsigned lock_count;
 	const char *fence; /* the znode of one of them, or NULL: fs/file/fence.h */
 	bool lost;         /* it has lost one, or its session has expired */
+	bool survives;     /* its draft has survived that expiry: fs/file/outage.h */
+	unsigned older_count; /* how often the servers had lost their data when it was opened */
 
 	/* Its commit: */
 	struct commit commit;
@@ -225,5 +230,16 @@ void handle_see(struct handle *handle, const struct zk_stat *stat);
 
 /* Whether a commit of the handle is queued or under way. */
 bool handle_is_committing(const struct handle *handle);
+
+/* Whether it is lost, and its draft with it. */
+bool handle_is_barred(const struct handle *handle);
+
+/* Whether its commit is patient, and has time left. */
+bool handle_has_patience(const struct handle *handle);
+/* Whether its commit is late, and is to be tried again. */
+bool handle_is_retrying(const struct handle *handle);
+
+/* Save the bytes that are uncommitted, if there are any. */
+void handle_rescue(const struct handle *handle, enum rescue_kind kind);
 
 #endif

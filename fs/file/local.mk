@@ -6,6 +6,7 @@ fs_libfs_a_SOURCES += \
 	%D%/commit_state.c %D%/commit_state.h \
 	%D%/content.c %D%/content.h \
 	%D%/create.c \
+	%D%/doubt.c %D%/doubt.h \
 	%D%/draft.c %D%/draft.h \
 	%D%/due.c %D%/due.h \
 	%D%/facts.c %D%/facts.h \
@@ -15,10 +16,12 @@ fs_libfs_a_SOURCES += \
 	%D%/holder.c %D%/holder.h \
 	%D%/open.c %D%/open_impl.h \
 	%D%/opener.c %D%/opener.h \
+	%D%/outage.c %D%/outage.h \
 	%D%/owner.c %D%/owner.h \
 	%D%/pages.c \
 	%D%/policy.c %D%/policy.h \
 	%D%/refresh.c %D%/refresh.h \
+	%D%/rescue.c %D%/rescue.h \
 	%D%/settle.c %D%/settle.h \
 	%D%/sync.c %D%/sync.h \
 	%D%/temporary.c %D%/temporary.h \

@@ -51,7 +51,7 @@ enum policy_fact {
 
 	/* The session and the locks: */
 	LOCKED = 1 << 12, /* the handle holds a lock */
-	LOST = 1 << 13,   /* it has lost a lock, or its session */
+	LOST = 1 << 13,   /* it has lost a lock or its session, and its draft with that */
 
 	/* What the handle remembers of earlier events: */
 	NEEDS_FSYNC = 1 << 14,   /* the stopping mount trusts no close: fs/ending.h */

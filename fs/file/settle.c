@@ -233,7 +233,7 @@ void file_require_fsync(struct fs *fs, pid_t ancestor)
 	}
 }
 
-/* ---- the end of a name, and of a session ---- */
+/* ---- the end of a name ---- */
 
 void file_unlinked(struct node *node)
 {
@@ -264,32 +264,4 @@ void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
 		if (base && (base->mzxid == copied->mzxid || handle->moved_mzxid == copied->mzxid))
 			handle->moved_mzxid = zxid;
 	}
-}
-
-void file_disconnected(struct fs *fs)
-{
-	list_for_each (&fs->files->all, at)
-		list_item(at, struct file, link)->unverified = true;
-}
-
-void file_unlocked(struct fs *fs)
-{
-	list_for_each (&fs->files->all, at) {
-		struct handle *handle = list_item(at, struct file, link)->committing;
-
-		if (handle && commit_is_late(&handle->commit))
-			handle->commit.delay = COMMIT_LATE_UNLOCKED;
-	}
-}
-
-void file_session_lost(struct fs *fs)
-{
-	list_for_each (&fs->files->all, at) {
-		struct file *file = list_item(at, struct file, link);
-
-		list_for_each (&file->handles, link)
-			list_item(link, struct handle, link)->lost = true;
-	}
-	/* All uncommitted data fails now, and the files keep the error. */
-	file_commit_finished(fs, false, NULL, NULL);
 }

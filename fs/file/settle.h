@@ -22,7 +22,4 @@ void join_end(struct join *join);
 void file_react(struct file *file, enum policy_event event, pid_t thread, file_then_fn then,
 		void *data);
 
-/* A lock ends now. Commits that are late must not be sent again after that. */
-void file_unlocked(struct fs *fs);
-
 #endif

@@ -12,6 +12,7 @@
 #include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/fence.h"
+#include "fs/file/outage.h"
 #include "fs/file/settle.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock_impl.h"
@@ -289,7 +290,7 @@ static void on_committed(void *data, int error)
 
 	(void)error; /* the file keeps it for fsync, and the handle for close */
 	file_hold(file);
-	file_unlocked(file->fs);
+	outage_note_unlock(file->fs);
 	/* Writes that wait for a late commit would be sent after the release, without a fence. */
 	if (commit_is_late(&handle->commit) && !draft_is_empty(&handle->content.draft))
 		lose_handle(handle, "no server answered before its release");

@@ -120,6 +120,8 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	print_incident(buf, "expired", &fs->incidents.expired);
 	print_incident(buf, "locks_lost", &fs->incidents.lock_lost);
 	print_incident(buf, "gave_up", &fs->incidents.gave_up);
+	print_incident(buf, "drafts_saved", &fs->incidents.draft_saved);
+	print_incident(buf, "drafts_lost", &fs->incidents.draft_lost);
 	if (*fs->past->refusal.text)
 		buf_printf(buf, "history_error %s\n", fs->past->refusal.text);
 }

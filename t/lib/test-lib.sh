@@ -619,6 +619,8 @@ fi
 test_file=$(cd "$(dirname "$0")" && pwd)/$(basename "$0")
 test_name=$(basename "$0" .sh)
 TEST_STATE=$(cd "$builddir" && pwd)/t/trash.$test_name
+# Mounts save their dropped drafts there.
+export XDG_STATE_HOME="$TEST_STATE"
 # The sum keeps two build directories from removing each other's namespaces.
 TEST_NETNS=zkfs-${test_name%%-*}-$(echo "$builddir" | cksum | cut -d ' ' -f 1)
 if test -e "$TEST_STATE"

@@ -80,7 +80,32 @@ session_id_t zk_client_session_id(const struct zk_client *client)
 
 zxid_t zk_client_last_zxid(const struct zk_client *client)
 {
-	return 0;
+	return world.last_zxid;
+}
+
+const struct zk_client_older *zk_client_older(const struct zk_client *client)
+{
+	return &world.older;
+}
+
+struct rescue *rescue_new(struct fs *fs)
+{
+	return NULL;
+}
+
+void rescue_free(struct rescue *rescue)
+{
+}
+
+void rescue_save(struct rescue *rescue, enum rescue_kind kind, const char *path, uid_t user,
+		 struct buf *bytes)
+{
+	assert_true(bytes->size < sizeof(world.rescued));
+	memcpy(world.rescued, bytes->data, bytes->size);
+	world.rescued[bytes->size] = '\0';
+	world.rescued_kind = kind;
+	world.rescued_count++;
+	buf_release(bytes);
 }
 
 void ttl_release(struct map *files)

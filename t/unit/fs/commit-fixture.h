@@ -3,6 +3,7 @@
 
 #include "fs/file/commit.h"
 #include "fs/file/handle.h"
+#include "fs/file/outage.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/unit/lib/cmocka.h"
@@ -41,6 +42,12 @@ struct commit_world {
 	struct zk_stat znode_stat;
 	size_t reads;
 	size_t own_begun, own_ended, own_succeeded;
+	zxid_t last_zxid;
+	struct zk_client_older older;
+	/* The latest draft that was saved: */
+	char rescued[64];
+	enum rescue_kind rescued_kind;
+	size_t rescued_count;
 };
 
 extern struct commit_world world;

@@ -205,13 +205,13 @@ static void what_broke_every_connection_has_a_definite_error(void **state)
 	handle_release(handle);
 }
 
-static void a_handle_of_an_expired_session_writes_no_more(void **state)
+static void a_reader_of_an_expired_session_writes_no_more(void **state)
 {
-	struct handle *handle = opened(O_WRONLY | O_TRUNC, "", 0);
+	struct handle *handle = opened(O_RDWR | O_TRUNC, "", 0);
 	int error = WAITING;
 
 	writes(handle, "x");
-	file_session_lost(&world.fs);
+	outage_expire(&world.fs);
 	assert_int_equal(handle->content.broken, EIO);
 	handle_commit(handle, remember, &error);
 	handle_release(handle);
@@ -233,7 +233,7 @@ int main(void)
 		story(a_timeout_of_one_drops_what_waits_behind_it),
 		story(what_waits_after_a_late_commit_is_unknown_and_follows_it),
 		story(what_broke_every_connection_has_a_definite_error),
-		story(a_handle_of_an_expired_session_writes_no_more),
+		story(a_reader_of_an_expired_session_writes_no_more),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
