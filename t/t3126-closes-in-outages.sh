@@ -44,7 +44,7 @@ class Outage:
         until(lambda: not zk.exists(self.marker))
     def __exit__(self, *_):
         os.kill(self.proxy, signal.SIGCONT)
-        until(lambda: status("state") == "connected")
+        until(lambda: status("state") == "CONNECTED")
 def outlast_timeout(checked):
     """A close(2) reports the delay after the timeout."""
     checked.resume()
@@ -59,7 +59,8 @@ outage () {
 test_expect_success 'a mount whose sessions last 4 seconds, by way of a proxy' - <<\EOT
 	start_server &&
 	start_proxy p1 &&
-	mount_zkfs m1 timeout=4 "$(cat p1/addr)"
+	mount_zkfs m1 timeout=4 "$(cat p1/addr)" &&
+	echo $! >m1.pid
 EOT
 
 test_expect_success 'each close waits through an expired session, and its value is stored once' - <<\EOT
@@ -73,7 +74,7 @@ test_expect_success 'each close waits through an expired session, and its value 
 	scripts += [start('{ echo new; PAUSE; } >>"$0"', log.path) for _ in range(3)]
 	with Outage() as outage:
 	    # The first request of a silent connection could still arrive.
-	    until(lambda: status("state") != "connected")
+	    until(lambda: status("state") != "CONNECTED")
 	    for script in scripts + [unchecked]:
 	        script.resume()
 	    outlast_timeout(checked)
@@ -93,11 +94,10 @@ EOT
 
 test_expect_success 'a request that was sent into the silence is repeated, but not over a later value' - <<\EOT
 	outage <<-\EOF
-	quiet, busy, taken, log = File(zk), File(zk), File(zk, None), File(zk)
-	scripts = [start(UNSEEN[0], file.path) for file in (quiet, busy, taken)]
-	scripts.append(start('{ PAUSE; echo new; PAUSE; } >>"$0"', log.path))
+	quiet, busy, taken, queue = File(zk), File(zk), File(zk, None), Queue(zk)
+	scripts = [start(UNSEEN[0], file.path) for file in (quiet, busy, taken, queue)]
 	with Outage() as outage:
-	    for script in scripts[:3]:
+	    for script in scripts:
 	        script.resume()
 	    outage.await_expiry()
 	    zk.set(busy.znode, b"later")
@@ -105,6 +105,7 @@ test_expect_success 'a request that was sent into the silence is repeated, but n
 	for script in scripts:
 	    script.end()
 	expect([("new\n", 1), ("later", 1), ("later", 0)], [f.stored() for f in (quiet, busy, taken)])
+	expect([("new\n", 0)], queue.settled())
 	until(lambda: status("drafts_saved") == "2")
 	expect([["new\n"], ["new\n"], []], [saved(f.znode) for f in (busy, taken, quiet)])
 	EOF
@@ -119,6 +120,8 @@ test_expect_success 'a file that stays open through the expiry is stored only if
 	with Outage() as outage:
 	    outage.await_expiry()
 	zk.set(busy.znode, b"later")
+	for script in scripts:
+	    script.resume()
 	expect([0, 0, 1], [script.end() for script in scripts[:3]])
 	scripts[3].end()
 	expect(["new\n", "later", "old\n"], [file.settled()[0] for file in (whole, busy, half)])
@@ -132,9 +135,9 @@ test_expect_success 'a killed writer does not wait, and a stopping mount saves w
 	killed, waiting, other = File(zk, ""), File(zk), File(zk)
 	victim, script = start(UNSEEN[0], killed.path), start(UNSEEN[0], waiting.path)
 	checked = start(BY_CLOSE, other.path)
-	mount = int(status("pid"))
+	mount = int(open("m1.pid").read())
 	Outage().__enter__()
-	until(lambda: status("state") != "connected")
+	until(lambda: status("state") != "CONNECTED")
 	script.resume()
 	victim.kill(signal.SIGKILL)
 	outlast_timeout(checked)
@@ -150,6 +153,43 @@ EOT
 
 test "$TEST_SERVER" = zkfsd || test_done
 
+test_expect_success 'the history tells whether a file was created in a directory that has changed' - <<\EOT
+	outage <<-\EOF &&
+	file, queue = File(zk, None), Queue(zk)
+	scripts = [start(UNSEEN[0], file.path), start(UNSEEN[0], queue.path)]
+	with Outage() as outage:
+	    for script in scripts:
+	        script.resume()
+	    outage.await_expiry()
+	    zk.delete(zk.create(queue.znode + "/other"))
+	for script in scripts:
+	    script.end()
+	expect((("new\n", 0), [("new\n", 0)]), (file.stored(), queue.settled()))
+	EOF
+	mkdir relay &&
+	launch relay "$PYTHON" -B "$srcdir/t/model/relay.py" 0 0 "$server_port" &&
+	wait_for 20 'grep 127.0.0.1 relay/log' &&
+	mount_zkfs m3 timeout=4 "$(cat relay/log)" &&
+	outage <<-\EOF
+	# The create is applied, but its reply is lost, and a worker takes the file.
+	relay = int(open("relay/pid").read())
+	os.mkdir("m3/jobs")
+	for n, name in enumerate([".sequential/job-", "plain"], 1):
+	    open("m3/.ephemeral/relayed", "w").close()
+	    script = start(UNSEEN[0], "m3/jobs/" + name)
+	    os.kill(relay, signal.SIGUSR1)
+	    until(lambda: open("relay/log").read().count("armed") == n)
+	    script.resume()
+	    until(lambda: not zk.exists("/relayed"))
+	    [job] = zk.get_children("/jobs")
+	    zk.delete("/jobs/" + job)
+	    os.kill(relay, signal.SIGUSR2)
+	    script.end()
+	    sync("m3")
+	    expect([], zk.get_children("/jobs"))
+	EOF
+EOT
+
 test_expect_success 'the wait ends after a minute, and the drafts are saved during the outage' - <<\EOT
 	outage <<-\EOF
 	sent, unsent = File(zk), File(zk)
@@ -157,7 +197,7 @@ test_expect_success 'the wait ends after a minute, and the drafts are saved duri
 	with Outage():
 	    begun = time.monotonic()
 	    scripts[0].resume()
-	    until(lambda: status("state") != "connected")
+	    until(lambda: status("state") != "CONNECTED")
 	    scripts[1].resume()
 	    until(lambda: any(script.process.poll() is not None for script in scripts), 80)
 	    assert time.monotonic() - begun >= 59
@@ -165,7 +205,7 @@ test_expect_success 'the wait ends after a minute, and the drafts are saved duri
 	        script.end()
 	    until(lambda: saved(sent.znode) == saved(unsent.znode) == ["new\n"])
 	expect([("old\n", 0)] * 2, [sent.settled(), unsent.settled()])
-	expect("2", status("drafts_saved"))
+	expect([["new\n"]] * 2, [saved(sent.znode), saved(unsent.znode)])
 	EOF
 EOT
 

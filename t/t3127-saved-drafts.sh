@@ -32,7 +32,7 @@ drop_drafts () {
 }
 
 test_expect_success 'a mount that has dropped nothing has made no directory' - <<\EOT
-	start_server &&
+	start_zkfsd &&
 	mount_zkfs m &&
 	echo old >m/f && : >m/empty &&
 	{ echo unlinked && rm m/gone; } >m/gone &&
@@ -52,9 +52,9 @@ test_expect_success 'of an append, only the new bytes are saved' - <<\EOT
 	zk run <<-\EOF &&
 	import contextlib
 	with contextlib.suppress(OSError), open("m/log", "a") as log:
-	    zk.delete("/log", recursive=True)
 	    log.write("line\n")
 	    log.flush()
+	    zk.delete("/log")
 	EOF
 	test_equal line "$(cat "$(saved_as m /log)")"
 EOT
@@ -104,9 +104,9 @@ EOT
 
 test_expect_success 'a mount that ends saves the drafts of its open files' - <<\EOT
 	test_when_finished 'exec 7>&- 8>&-' &&
-	mount_zkfs ending &&
+	mount_zkfs ending && ending=$! &&
 	{ exec 7>ending/one 8>ending/two; } && echo 1 >&7 && echo 2 >&8 &&
-	kill "$(status_of ending pid)" &&
+	kill "$ending" &&
 	test_equal '1 2' "$(cat "$(saved_as ending /one)" "$(saved_as ending /two)" | xargs)"
 EOT
 

@@ -134,7 +134,8 @@ static bool has_program(pid_t thread)
 	if (!status)
 		return false;
 	while (!has && fgets(line, sizeof(line), status))
-		has = text_begins_with(line, "VmExe:") && strtol(line + strlen("VmExe:"), NULL, 10) > 0;
+		has = text_begins_with(line, "VmExe:") &&
+		      strtol(line + strlen("VmExe:"), NULL, 10) > 0;
 	(void)fclose(status); /* nothing was written */
 	return has;
 }

@@ -88,6 +88,7 @@ void handle_changed(struct handle *handle)
 
 	file->fs->budget.dirty_size += memory - handle->accounted;
 	handle->accounted = memory;
+	handle_rescue_refused(handle);
 	update_idle(handle);
 }
 

@@ -384,7 +384,9 @@ static void refute_last_write(struct handle *handle)
 		.version = commit->version,
 		.flags = is_create(handle) ? handle->file->create_flags : 0,
 	};
-	doubt_refute(handle->file->fs, &doubt, on_refuted, handle);
+	doubt_refute(handle->file->fs, &doubt,
+		     is_create(handle) && protect_is_public(&handle->file->birth.acls), on_refuted,
+		     handle);
 }
 
 void commit_proceed(struct handle *handle)

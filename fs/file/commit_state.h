@@ -19,13 +19,13 @@
  */
 enum commit_state {
 	COMMIT_IDLE,
-	COMMIT_QUEUED,   /* it waits for other commits, in file->queue */
-	COMMIT_DECIDING, /* it chooses its next step, within one turn of the loop */
-	COMMIT_READING,  /* it waits for the newest version, or for the ACL to inherit */
-	COMMIT_SENT,     /* it waits for the outcome of its write */
-	COMMIT_PAUSED,   /* it waits for space in the client's queue */
+	COMMIT_QUEUED,    /* it waits for other commits, in file->queue */
+	COMMIT_DECIDING,  /* it chooses its next step, within one turn of the loop */
+	COMMIT_READING,   /* it waits for the newest version, or for the ACL to inherit */
+	COMMIT_SENT,      /* it waits for the outcome of its write */
+	COMMIT_PAUSED,    /* it waits for space in the client's queue */
 	COMMIT_SUSPENDED, /* it is patient, and waits for a server: fs/file/outage.h */
-	COMMIT_STORING,  /* the server has the value, and the due attributes follow */
+	COMMIT_STORING,   /* the server has the value, and the due attributes follow */
 };
 
 enum commit_write {
@@ -57,8 +57,8 @@ struct commit {
 	bool is_guarded;
 	zxid_t contact_zxid; /* a value that is stored after it is a later one */
 	/* While it is under way: */
-	bool yields; /* it must not replace a later value: VERDICT_YIELD */
-	bool is_rescued; /* its draft was saved while the outcome was unknown: fs/file/rescue.h */
+	bool yields;      /* it must not replace a later value: VERDICT_YIELD */
+	bool is_rescued;  /* its draft was saved while the outcome was unknown: fs/file/rescue.h */
 	bool is_reported; /* an fsync has reported the delay, so no failure is reported again */
 	unsigned losses;  /* the number of lost connections that carried it */
 	char *path; /* of the request, while READING or SENT; a rename may change the file's */
@@ -66,7 +66,7 @@ struct commit {
 	enum commit_write write;
 	struct buf value;
 	int32_t version;
-	zxid_t czxid; /* of the znode that a set is meant for; 0: any */
+	zxid_t czxid;      /* of the znode that a set is meant for; 0: any */
 	zxid_t sent_after; /* its transaction has a greater zxid */
 	bool is_in_doubt;  /* its session has expired before the reply: fs/file/doubt.h */
 };

@@ -24,6 +24,7 @@ void content_init(struct content *content, int open_flags, size_t size_max, size
 	draft_init(&content->draft, size_max);
 	draft_init(&content->sending, size_max);
 	buf_init(&content->view, SIZE_MAX);
+	buf_init(&content->refused, SIZE_MAX);
 	if (content->truncating)
 		(void)draft_truncate(&content->draft, 0); /* 0 bytes are never too long */
 }
@@ -34,6 +35,7 @@ void content_release(struct content *content)
 	draft_release(&content->draft);
 	draft_release(&content->sending);
 	buf_release(&content->view);
+	buf_release(&content->refused);
 }
 
 static struct bytes value_bytes(const struct value *value)
@@ -191,6 +193,8 @@ void content_refuse(struct content *content, int error)
 {
 	if (content->append || content->synchronous)
 		return;
+	if (content->written)
+		content_copy(content, &content->refused);
 	content_discard_draft(content);
 	content->truncating = false;
 	content->broken = error;

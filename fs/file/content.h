@@ -79,6 +79,7 @@ struct content {
 	struct draft draft;
 	struct draft sending;
 	struct buf view;
+	struct buf refused; /* what content_refuse has dropped, for the owner to take */
 	size_t size_max;
 	size_t fenced_size_max; /* a second limit for edits: fs/file/fence.h */
 };

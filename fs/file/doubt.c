@@ -5,10 +5,15 @@
 
 #include "fs/core/reply.h"
 #include "src/base/mem.h"
+#include "src/zk/changed.h"
+#include "src/zk/code.h"
+#include "src/zk/opcode.h"
 
 struct refuting {
 	struct fs *fs;
 	struct zk_doubt doubt;
+	bool is_public_create;
+	bool asks_history;
 	int32_t opcode; /* of the probe */
 	file_then_fn then;
 	void *data;
@@ -24,23 +29,68 @@ static void conclude(struct refuting *refuting, int error)
 	done.then(done.data, error);
 }
 
+static enum zk_proof judge_znode(const struct refuting *refuting, const struct zk_reply *reply)
+{
+	struct jute_reader body = reply->body;
+	struct zk_finding finding;
+
+	if (!zk_finding_read(refuting->opcode, reply->code, &body, &finding))
+		return ZK_PROOF_NONE;
+	return zk_doubt_judge(&refuting->doubt, &finding);
+}
+
+/* The name of a sequential znode only begins with the path of its create. */
+static enum zk_proof judge_history(const struct refuting *refuting, const struct zk_reply *reply)
+{
+	struct zk_changed_answer answer;
+	struct zk_changed_znode znode;
+
+	zk_changed_answer_read(reply->code, reply->body, &answer);
+	if (!bytes_is_null(answer.refusal))
+		return ZK_PROOF_NONE;
+	for (size_t at = 0; zk_changed_next(&answer.znodes, &at, &znode);) {
+		if (bytes_begins_with(znode.path, refuting->doubt.change.path))
+			return ZK_PROOF_NONE;
+	}
+	return ZK_PROOF_NO_EFFECT;
+}
+
+static void take_proof(struct refuting *refuting, enum zk_proof proof)
+{
+	if (proof == ZK_PROOF_AT_PARENT) {
+		refuting->doubt.looks_at_parent = true;
+		probe(refuting);
+	} else if (proof == ZK_PROOF_NONE && refuting->is_public_create &&
+		   !refuting->asks_history) {
+		refuting->asks_history = true;
+		probe(refuting);
+	} else {
+		conclude(refuting, proof == ZK_PROOF_NO_EFFECT ? 0 : EIO);
+	}
+}
+
 static void on_probed(const struct zk_reply *reply, void *data)
 {
 	struct refuting *refuting = data;
-	struct jute_reader body = reply->body;
-	struct zk_finding finding;
-	enum zk_proof proof = ZK_PROOF_NONE;
 
-	if (reply->outcome == ZK_OUTCOME_REPLIED &&
-	    zk_finding_read(refuting->opcode, reply->code, &body, &finding))
-		proof = zk_doubt_judge(&refuting->doubt, &finding);
-	refuting->doubt.looks_at_parent |= proof == ZK_PROOF_AT_PARENT;
-	if (proof == ZK_PROOF_AT_PARENT || reply->outcome == ZK_OUTCOME_EXPIRED)
+	if (reply->outcome == ZK_OUTCOME_EXPIRED)
 		probe(refuting);
-	else if (reply->outcome == ZK_OUTCOME_REPLIED)
-		conclude(refuting, proof == ZK_PROOF_NO_EFFECT ? 0 : EIO);
-	else
+	else if (reply->outcome != ZK_OUTCOME_REPLIED)
 		conclude(refuting, reply_errno(reply));
+	else if (refuting->asks_history)
+		take_proof(refuting, judge_history(refuting, reply));
+	else
+		take_proof(refuting, judge_znode(refuting, reply));
+}
+
+static void build_question(const struct zk_doubt *doubt, struct zk_request *ret_request)
+{
+	struct zk_changed_question question = {.path = doubt->change.path,
+					       .since_zxid = doubt->base};
+
+	if (zk_create_is_sequential(doubt->change.flags))
+		question.path = zk_doubt_parent(doubt);
+	zk_request_changed(ret_request, &question);
 }
 
 /* No standby session may answer, and the sync brings the server up to date. */
@@ -55,7 +105,10 @@ static void probe(struct refuting *refuting)
 	request.session_bound = true;
 	error = client_submit(client, &request, NULL, NULL, &id);
 	if (!error) {
-		zk_doubt_probe(&refuting->doubt, &request);
+		if (refuting->asks_history)
+			build_question(&refuting->doubt, &request);
+		else
+			zk_doubt_probe(&refuting->doubt, &request);
 		request.session_bound = true;
 		refuting->opcode = request.opcode;
 		error = client_submit(client, &request, on_probed, refuting, &id);
@@ -64,9 +117,11 @@ static void probe(struct refuting *refuting)
 		conclude(refuting, -error);
 }
 
-void doubt_refute(struct fs *fs, const struct zk_doubt *doubt, file_then_fn then, void *data)
+void doubt_refute(struct fs *fs, const struct zk_doubt *doubt, bool is_public_create,
+		  file_then_fn then, void *data)
 {
-	const struct refuting refuting = {.fs = fs, .doubt = *doubt, .then = then, .data = data};
+	struct refuting *refuting = mem_alloc(sizeof(*refuting));
 
-	probe(mem_dup(&refuting, sizeof(refuting)));
+	*refuting = (struct refuting){fs, *doubt, is_public_create, .then = then, .data = data};
+	probe(refuting);
 }

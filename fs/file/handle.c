@@ -494,20 +494,30 @@ bool handle_is_retrying(const struct handle *handle)
 	return handle->commit.is_patient && commit_is_late(&handle->commit);
 }
 
-void handle_rescue(const struct handle *handle, enum rescue_kind kind)
+static void rescue_bytes(const struct handle *handle, enum rescue_kind kind, struct buf *bytes)
 {
 	const struct file *file = handle->file;
+
+	if (bytes->size > 0 && !file->unlinked)
+		rescue_save(file->fs->files->rescue, kind, file->node->path, handle->viewer.user,
+			    bytes);
+	buf_release(bytes);
+}
+
+void handle_rescue(const struct handle *handle, enum rescue_kind kind)
+{
 	struct buf bytes;
 
-	if (file->unlinked || (handle->commit.is_rescued && draft_is_empty(&handle->content.draft)))
+	if (handle->commit.is_rescued && draft_is_empty(&handle->content.draft))
 		return;
 	buf_init(&bytes, SIZE_MAX);
 	content_copy_uncommitted(&handle->content, &bytes);
-	if (bytes.size > 0)
-		rescue_save(file->fs->files->rescue, kind, file->node->path, handle->viewer.user,
-			    &bytes);
-	else
-		buf_release(&bytes);
+	rescue_bytes(handle, kind, &bytes);
+}
+
+void handle_rescue_refused(struct handle *handle)
+{
+	rescue_bytes(handle, RESCUE_REFUSED, &handle->content.refused);
 }
 
 static void free_unneeded_handle(struct handle *handle)

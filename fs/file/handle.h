@@ -168,9 +168,9 @@ struct handle {
 
 	/* Its locks: */
 	unsigned lock_count;
-	const char *fence; /* the znode of one of them, or NULL: fs/file/fence.h */
-	bool lost;         /* it has lost one, or its session has expired */
-	bool survives;     /* its draft has survived that expiry: fs/file/outage.h */
+	const char *fence;    /* the znode of one of them, or NULL: fs/file/fence.h */
+	bool lost;            /* it has lost one, or its session has expired */
+	bool survives;        /* its draft has survived that expiry: fs/file/outage.h */
 	unsigned older_count; /* how often the servers had lost their data when it was opened */
 
 	/* Its commit: */
@@ -241,5 +241,7 @@ bool handle_is_retrying(const struct handle *handle);
 
 /* Save the bytes that are uncommitted, if there are any. */
 void handle_rescue(const struct handle *handle, enum rescue_kind kind);
+/* The same for those that a refused write has dropped. */
+void handle_rescue_refused(struct handle *handle);
 
 #endif

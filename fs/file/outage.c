@@ -41,8 +41,7 @@ static bool is_late(const struct handle *handle)
 
 static bool is_overdue(const struct handle *handle)
 {
-	return handle_is_retrying(handle) &&
-!handle_has_patience(handle);
+	return handle_is_retrying(handle) && !handle_has_patience(handle);
 }
 
 static bool is_locked(const struct handle *handle)

@@ -108,7 +108,8 @@ static void remove_oldest(int directory, const struct rescued *draft)
 		    fstatat(directory, name, &stat, AT_SYMLINK_NOFOLLOW) == 0) {
 			size += stat.st_size;
 			if (++kept_count > draft->limit->count_max || size > draft->limit->size_max)
-				(void)unlinkat(directory, name, 0); /* another mount may be faster */
+				(void)unlinkat(directory, name,
+					       0); /* another mount may be faster */
 		}
 		free(entries[i]);
 	}
@@ -185,7 +186,8 @@ static void proceed(struct rescue *rescue)
 	list_splice(&rescue->saving, &rescue->queued);
 	if (!list_is_empty(&rescue->saving)) {
 		/* libuv refuses only a missing function. */
-		ASSERT(uv_queue_work(&rescue->fs->loop->uv, &rescue->work, save_all, on_saved) == 0);
+		ASSERT(uv_queue_work(&rescue->fs->loop->uv, &rescue->work, save_all, on_saved) ==
+		       0);
 	} else if (rescue->is_freed) {
 		free(rescue->top);
 		free(rescue);
@@ -218,12 +220,14 @@ void rescue_save(struct rescue *rescue, enum rescue_kind kind, const char *path,
 		.limit = &limits[kind],
 		.path = mem_strdup(path),
 		.user = user,
-		.directory = mem_printf("%s/%u%s", rescue->top, (unsigned)user, limits[kind].suffix),
+		.directory =
+			mem_printf("%s/%u%s", rescue->top, (unsigned)user, limits[kind].suffix),
 		.name = choose_name(rescue, path),
 		.bytes = *bytes,
 		.error = is_full ? -ENOBUFS : 0,
 	};
 	rescue->size += bytes->size;
+	buf_init(bytes, SIZE_MAX);
 	list_append(&rescue->queued, &draft->link);
 	if (is_full)
 		report(rescue, draft);

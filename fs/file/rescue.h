@@ -25,7 +25,7 @@ struct rescue *rescue_new(struct fs *fs);
 /* The drafts that are still queued are saved before the loop is released. */
 void rescue_free(struct rescue *rescue);
 
-/* Save what `user` has written to the znode `path`, and log where. `bytes` is taken over. */
+/* Save what `user` has written to the znode `path`, and log where. `bytes` is empty afterwards. */
 void rescue_save(struct rescue *rescue, enum rescue_kind kind, const char *path, uid_t user,
 		 struct buf *bytes);
 

@@ -104,10 +104,10 @@ static bool is_about_parent(const struct zk_doubt *doubt)
 }
 
 /* Unlike zk_path_parent, this takes any path: that of a sequential create may end in a slash. */
-static struct bytes parent_of(struct bytes path)
+struct bytes zk_doubt_parent(const struct zk_doubt *doubt)
 {
-	const char *text = path.data;
-	size_t size = bytes_size(path) - 1;
+	const char *text = doubt->change.path.data;
+	size_t size = bytes_size(doubt->change.path) - 1;
 
 	while (size > 0 && text[size] != '/')
 		size--;
@@ -119,7 +119,7 @@ void zk_doubt_probe(const struct zk_doubt *doubt, struct zk_request *ret_request
 	const struct zk_change *change = &doubt->change;
 
 	if (is_about_parent(doubt))
-		zk_request_exists(ret_request, parent_of(change->path), false);
+		zk_request_exists(ret_request, zk_doubt_parent(doubt), false);
 	else if (change->opcode == ZK_OP_SET_DATA && change->version != -1)
 		zk_request_get_data(ret_request, change->path, false);
 	else

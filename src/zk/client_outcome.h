@@ -48,6 +48,8 @@ struct zk_doubt {
 	bool looks_at_parent;
 };
 
+struct bytes zk_doubt_parent(const struct zk_doubt *doubt);
+
 /* The read that may give a proof: a getData or an exists, without a watch. */
 void zk_doubt_probe(const struct zk_doubt *doubt, struct zk_request *ret_request);
 
