@@ -41,7 +41,7 @@ static enum system_call classify(long number, const unsigned long arguments[ARGU
 	case SYS_openat:
 		return open_with(arguments[2]);
 	case SYS_close:
-		return CALL_CLOSE;
+		return CALL_CLOSE_FD;
 	case SYS_execve:
 		return CALL_OPEN;
 #ifdef SYS_fstat
@@ -143,5 +143,5 @@ static bool has_program(pid_t thread)
 /* While execve(2) closes descriptors, it holds a lock for which the read of the call would wait. */
 bool call_is_close(pid_t thread)
 {
-	return has_program(thread) && call_of_thread(thread) == CALL_CLOSE;
+	return has_program(thread) && call_of_thread(thread) == CALL_CLOSE_FD;
 }

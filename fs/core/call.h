@@ -16,7 +16,7 @@ enum system_call {
 	CALL_STAT,     /* stat(2) or access(2) of a path */
 	CALL_READLINK, /* readlink(2) or readlinkat(2), of a program of our own architecture */
 	CALL_ONCE,     /* the program would get ESTALE: fstat(2), inotify_add_watch(2) and others */
-	CALL_CLOSE,    /* close(2) */
+	CALL_CLOSE_FD, /* close(2) */
 };
 
 /* A thread is taken to fall asleep, or to make its next request, within this time. */

@@ -100,9 +100,10 @@ void rescue_free(struct rescue *rescue)
 void rescue_save(struct rescue *rescue, enum rescue_kind kind, const char *path, uid_t user,
 		 struct buf *bytes)
 {
-	assert_true(bytes->size < sizeof(world.rescued));
-	memcpy(world.rescued, bytes->data, bytes->size);
-	world.rescued[bytes->size] = '\0';
+	size_t used = strlen(world.rescued);
+
+	assert_true(used + bytes->size < sizeof(world.rescued));
+	memcpy(world.rescued + used, bytes->data, bytes->size);
 	world.rescued_kind = kind;
 	world.rescued_count++;
 	buf_release(bytes);

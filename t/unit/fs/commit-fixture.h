@@ -44,9 +44,8 @@ struct commit_world {
 	size_t own_begun, own_ended, own_succeeded;
 	zxid_t last_zxid;
 	struct zk_client_older older;
-	/* The latest draft that was saved: */
-	char rescued[64];
-	enum rescue_kind rescued_kind;
+	char rescued[64];              /* all drafts that were saved */
+	enum rescue_kind rescued_kind; /* of the latest */
 	size_t rescued_count;
 };
 

@@ -6,6 +6,7 @@ unit_tests += \
 	%D%/test-fs-commit-failures \
 	%D%/test-fs-commit-names \
 	%D%/test-fs-commit-outages \
+	%D%/test-fs-commit-random \
 	%D%/test-fs-content \
 	%D%/test-fs-holder \
 	%D%/test-fs-inject \
@@ -34,6 +35,7 @@ t_unit_fs_test_fs_commit_SOURCES = %D%/test-fs-commit.c $(commit_fixture)
 t_unit_fs_test_fs_commit_failures_SOURCES = %D%/test-fs-commit-failures.c $(commit_fixture)
 t_unit_fs_test_fs_commit_names_SOURCES = %D%/test-fs-commit-names.c $(commit_fixture)
 t_unit_fs_test_fs_commit_outages_SOURCES = %D%/test-fs-commit-outages.c $(commit_fixture)
+t_unit_fs_test_fs_commit_random_SOURCES = %D%/test-fs-commit-random.c $(commit_fixture)
 
 t_unit_fs_test_fs_inject_SOURCES = %D%/test-fs-inject.c %D%/fake-fresh.c
 t_unit_fs_test_fs_node_SOURCES = %D%/test-fs-node.c %D%/fake-fresh.c
