@@ -14,10 +14,12 @@
 #include "fs/ending.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
+#include "fs/file/fence.h"
 #include "fs/file/file.h"
 #include "fs/file/sync.h"
 #include "fs/gate.h"
 #include "fs/lock/lock.h"
+#include "fs/lock/scope.h"
 #include "fs/mount_flags.h"
 #include "fs/names/attr.h"
 #include "fs/names/dir.h"
@@ -103,6 +105,41 @@ static struct request *as_change(struct request *request)
 	return request;
 }
 
+/* Give a change the locks of its caller. NULL: answered, because one of them is lost. */
+static struct request *under_locks(struct request *request)
+{
+	scopes_find(request);
+	if (!grants_have(&request->grants, GRANT_LOST))
+		return request;
+	request_reply_error(request, EIO);
+	return NULL;
+}
+
+/* The same for an edit through a descriptor. */
+static struct request *edit_under_locks(struct request *request, const struct fuse_file_info *fi)
+{
+	int error;
+
+	scopes_find(request);
+	error = fence_edit(handle_of(fi), request);
+	if (!error)
+		return request;
+	request_reply_error(request, error);
+	return NULL;
+}
+
+/* NULL: answered. */
+static struct request *begin_change_in_dir(fuse_req_t fuse, struct node *dir)
+{
+	return may_write(fuse) ? under_locks(as_change(begin_in_dir(fuse, dir))) : NULL;
+}
+
+/* NULL: answered. */
+static struct request *begin_change_on_inode(fuse_req_t fuse, struct node *node)
+{
+	return may_write(fuse) ? under_locks(as_change(begin_on_inode(fuse, node))) : NULL;
+}
+
 /* Run the handler of a request that shows the node, once the mount is current. */
 static void show(fuse_req_t fuse, enum gate_need need, struct gated call)
 {
@@ -143,43 +180,59 @@ static void op_create(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode
 		      struct fuse_file_info *fi)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request = dir ? begin_change_in_dir(fuse, dir) : NULL;
 
-	if (dir && may_write(fuse))
-		namespace_create(as_change(begin_in_dir(fuse, dir)), dir, name, mode, fi);
+	if (request)
+		namespace_create(request, dir, name, mode, fi);
 }
 
 static void op_mknod(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_t mode,
 		     dev_t device)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request;
 
-	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, mode) && may_write(fuse))
-		namespace_mknod(as_change(begin_in_dir(fuse, dir)), dir, name, mode);
+	if (!dir || inject_takes_mknod(fs_of(fuse), fuse, dir, name, mode))
+		return;
+	request = begin_change_in_dir(fuse, dir);
+	if (request)
+		namespace_mknod(request, dir, name, mode);
 }
 
 static void op_mkdir(fuse_req_t fuse, fuse_ino_t parent, const char *name, mode_t mode)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request;
 
-	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFDIR | mode) &&
-	    may_write(fuse))
-		namespace_mkdir(as_change(begin_in_dir(fuse, dir)), dir, name, mode);
+	if (!dir || inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFDIR | mode))
+		return;
+	request = begin_change_in_dir(fuse, dir);
+	if (request)
+		namespace_mkdir(request, dir, name, mode);
 }
 
 static void op_unlink(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request;
 
-	if (dir && !inject_takes_remove(fs_of(fuse), fuse, dir, name) && may_write(fuse))
-		namespace_unlink(as_change(begin_in_dir(fuse, dir)), dir, name);
+	if (!dir || inject_takes_remove(fs_of(fuse), fuse, dir, name))
+		return;
+	request = begin_change_in_dir(fuse, dir);
+	if (request)
+		namespace_unlink(request, dir, name);
 }
 
 static void op_rmdir(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request;
 
-	if (dir && !inject_takes_remove(fs_of(fuse), fuse, dir, name) && may_write(fuse))
-		namespace_rmdir(as_change(begin_in_dir(fuse, dir)), dir, name);
+	if (!dir || inject_takes_remove(fs_of(fuse), fuse, dir, name))
+		return;
+	request = begin_change_in_dir(fuse, dir);
+	if (request)
+		namespace_rmdir(request, dir, name);
 }
 
 static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse_ino_t to_parent,
@@ -189,9 +242,11 @@ static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
 	struct node *to_dir = dir ? node_or_refuse(fuse, to_parent) : NULL;
 	struct request *request;
 
-	if (!to_dir || inject_takes_remove(fs_of(fuse), fuse, dir, name) || !may_write(fuse))
+	if (!to_dir || inject_takes_remove(fs_of(fuse), fuse, dir, name))
 		return;
-	request = as_change(begin_in_dir(fuse, dir));
+	request = begin_change_in_dir(fuse, dir);
+	if (!request)
+		return;
 	if (dir != to_dir) {
 		request_locks_dir(request, to_dir);
 		request->renames_between_dirs = true;
@@ -202,9 +257,13 @@ static void op_rename(fuse_req_t fuse, fuse_ino_t parent, const char *name, fuse
 static void op_symlink(fuse_req_t fuse, const char *target, fuse_ino_t parent, const char *name)
 {
 	struct node *dir = node_or_refuse(fuse, parent);
+	struct request *request;
 
-	if (dir && !inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK) && may_write(fuse))
-		namespace_symlink(as_change(begin_in_dir(fuse, dir)), dir, name, target);
+	if (!dir || inject_takes_mknod(fs_of(fuse), fuse, dir, name, S_IFLNK))
+		return;
+	request = begin_change_in_dir(fuse, dir);
+	if (request)
+		namespace_symlink(request, dir, name, target);
 }
 
 static void run_readlink(struct gated *call)
@@ -239,11 +298,10 @@ static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, co
 {
 	struct node *source = may_link(fuse, nodeid) ? node_or_refuse(fuse, nodeid) : NULL;
 	struct node *to_dir = source ? node_or_refuse(fuse, to_parent) : NULL;
-	struct request *request;
+	struct request *request = to_dir ? begin_change_in_dir(fuse, to_dir) : NULL;
 
-	if (!to_dir || !may_write(fuse))
+	if (!request)
 		return;
-	request = as_change(begin_in_dir(fuse, to_dir));
 	request_locks_inode(request, source);
 	link_copy(request, source, to_dir, to_name);
 }
@@ -280,12 +338,20 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 		       struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request;
 
 	if (!node)
 		return;
 	node->is_being_set = true;
-	if (!inject_takes_attr(fs_of(fuse), fuse, node) && may_write(fuse))
-		attr_set(as_change(begin_on_inode(fuse, node)), node, attr, to_set, fi);
+	if (inject_takes_attr(fs_of(fuse), fuse, node) || !may_write(fuse))
+		return;
+	request = as_change(begin_on_inode(fuse, node));
+	if (fi && (to_set & FUSE_SET_ATTR_SIZE) && !is_virtual(node))
+		request = edit_under_locks(request, fi);
+	else
+		request = under_locks(request);
+	if (request)
+		attr_set(request, node, attr, to_set, fi);
 }
 
 static void op_ioctl(fuse_req_t fuse, fuse_ino_t nodeid, unsigned command, void *argument,
@@ -336,17 +402,19 @@ static void op_setxattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name, co
 			size_t size, int flags)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request = node ? begin_change_on_inode(fuse, node) : NULL;
 
-	if (node && may_write(fuse))
-		xattr_set(as_change(begin_on_inode(fuse, node)), node, name, value, size);
+	if (request)
+		xattr_set(request, node, name, value, size);
 }
 
 static void op_removexattr(fuse_req_t fuse, fuse_ino_t nodeid, const char *name)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request = node ? begin_change_on_inode(fuse, node) : NULL;
 
-	if (node && may_write(fuse))
-		xattr_remove(as_change(begin_on_inode(fuse, node)), node, name);
+	if (request)
+		xattr_remove(request, node, name);
 }
 
 static void op_listxattr(fuse_req_t fuse, fuse_ino_t nodeid, size_t size)
@@ -364,13 +432,30 @@ static void run_opendir(struct gated *call)
 	dir_open(call->request, call->node, &call->fi);
 }
 
+/*
+ * False: answered. The kernel grants the lock of a directory without asking the mount, so it would
+ * hold on this machine only. flock(1) opens a directory as programs do that sync one, and only its
+ * name tells it from those.
+ */
+static bool may_open_dir(fuse_req_t fuse, const struct node *dir, int flags)
+{
+	if ((flags & O_DIRECTORY) || !process_is_named(fuse_req_ctx(fuse)->pid, "flock"))
+		return true;
+	log_warn("lock",
+		 "%s: flock was refused, because the lock of a directory would hold on this "
+		 "machine only; lock a file",
+		 dir->path);
+	refuse(fuse, EISDIR);
+	return false;
+}
+
 static void op_opendir(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *dir = node_or_refuse(fuse, nodeid);
 
 	if (dir && !node_is_dir(dir))
 		refuse(fuse, ENOTDIR);
-	else if (dir)
+	else if (dir && may_open_dir(fuse, dir, fi->flags))
 		show(fuse, GATE_NAMES, (struct gated){.node = dir, .fi = *fi, .then = run_opendir});
 }
 
@@ -434,6 +519,14 @@ static void run_open(struct gated *call)
 	file_open(call->request, call->node, &call->fi);
 }
 
+static void open_truncating(fuse_req_t fuse, struct node *node, const struct fuse_file_info *fi)
+{
+	struct request *request = under_locks(request_begin(fs_of(fuse), fuse));
+
+	if (request)
+		gate_pass(&(struct gated){request, node, .fi = *fi, .then = run_open}, GATE_VALUE);
+}
+
 static void op_open(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
@@ -444,6 +537,8 @@ static void op_open(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *f
 		return;
 	if (is_virtual(node))
 		virtual_open(request_begin(fs_of(fuse), fuse), node, fi);
+	else if (fi->flags & O_TRUNC)
+		open_truncating(fuse, node, fi);
 	else
 		show(fuse, GATE_VALUE, (struct gated){.node = node, .fi = *fi, .then = run_open});
 }
@@ -476,9 +571,10 @@ static void op_write(fuse_req_t fuse, fuse_ino_t nodeid, const char *data, size_
 		     off_t offset, struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request = node ? edit_under_locks(begin_on_inode(fuse, node), fi) : NULL;
 
-	if (node)
-		file_write(begin_on_inode(fuse, node), fi, data, size, offset);
+	if (request)
+		file_write(request, fi, data, size, offset);
 }
 
 static void op_flush(fuse_req_t fuse, fuse_ino_t nodeid, struct fuse_file_info *fi)
@@ -538,9 +634,10 @@ static void op_fallocate(fuse_req_t fuse, fuse_ino_t nodeid, int mode, off_t off
 			 struct fuse_file_info *fi)
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
+	struct request *request = node ? edit_under_locks(begin_on_inode(fuse, node), fi) : NULL;
 
-	if (node)
-		file_fallocate(begin_on_inode(fuse, node), fi, mode, offset, size);
+	if (request)
+		file_fallocate(request, fi, mode, offset, size);
 }
 
 static void run_copy_range(struct gated *call)
@@ -555,6 +652,7 @@ static void op_copy_file_range(fuse_req_t fuse, fuse_ino_t nodeid, off_t offset,
 {
 	struct node *node = node_or_refuse(fuse, nodeid);
 	struct node *to = node ? node_or_refuse(fuse, to_nodeid) : NULL;
+	struct request *request;
 
 	if (!to)
 		return;
@@ -562,9 +660,11 @@ static void op_copy_file_range(fuse_req_t fuse, fuse_ino_t nodeid, off_t offset,
 		refuse(fuse, EINVAL);
 		return;
 	}
-	gate_pass(&(struct gated){begin_on_inode(fuse, to), node, .fi = *fi, .size = size,
-				  .offset = offset, .to_fi = *to_fi, .to_offset = to_offset,
-				  .then = run_copy_range},
+	request = edit_under_locks(begin_on_inode(fuse, to), to_fi);
+	if (!request)
+		return;
+	gate_pass(&(struct gated){request, node, .fi = *fi, .size = size, .offset = offset,
+				  .to_fi = *to_fi, .to_offset = to_offset, .then = run_copy_range},
 		  file_read_takes_newest(fi, offset) ? GATE_ATTRS : GATE_NOTHING);
 }
 

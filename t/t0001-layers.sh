@@ -78,7 +78,7 @@ core/
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
 	attr_store birth budget call credentials
 	node_bare node_age place node_znode operands options predecessor signals trace
-	request pause caller_mounts confine znode_live
+	grant checks request pause caller_mounts confine znode_live
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
 	inject_move recall change_raise new_calls reach notifier prefetch turn inject change_one_shot
@@ -88,7 +88,7 @@ file/
 	facts doubt commit fence commit_send closer refresh settle outage temporary owner open create pages
 	sync file
 lock/
-	contender contenders lease lock_lease lock_range lock lock_check lock_holders lock_query
+	contender contenders lease lock_lease lock_range scope lock lock_check lock_holders lock_query
 past/
 	ask old latest_ask latest old_answer visit at at_lookup since past
 names/

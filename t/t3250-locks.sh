@@ -379,10 +379,10 @@ do
 	{ exec 7<>$watch/kept 8<>$watch/broken; } && flock 7 && flock 8 &&
 	break_lock /broken && loses_lock $watch /broken &&
 	flock -n $watch/broken true &&
-	{ exec 8<>$watch/away; } && flock 8 &&
+	{ exec 8>&-; } && { exec 8<>$watch/away; } && flock 8 &&
 	stop_proxy cut && break_lock /away && start_proxy cut 7>&- 8>&- &&
 	loses_lock $watch /away &&
-	flock -n 7 && echo good | dd conv=fsync >&7 &&
+	{ exec 8>&-; } && flock -n 7 && echo good | dd conv=fsync >&7 &&
 	{ exec 8<&7; } && break_lock /kept && loses_lock $watch /kept &&
 	test_equal 3 "$(status_of $watch locks_lost)" &&
 	test_equal good "$(zk get /broken)$(zk get /away)$(zk get /kept)"
@@ -519,13 +519,13 @@ test_expect_success 'when the session of the holder ends, the next has it, and t
 	stop_proxy proxy &&
 	flock -w 20 m1/f true &&
 	start_proxy proxy 8>&- &&
-	wait_for 20 'echo new >m3/new' &&
-	test_grep 'WARN.* /f: the exclusive lock of process [0-9]* is lost' m3.log &&
+	wait_for 20 "grep 'WARN.* /f: the exclusive lock of process [0-9]* is lost' m3.log" &&
+	wait_for 20 'sync m3' && ! (echo new >m3/new) &&
 	test_equal 1 "$(status_of m3 locks_lost)" && test_grep '^locks_lost_at 2.*Z$' m3/.zkfs/status &&
 	test_fails_with 'Input/output error' sh -c '/bin/echo late >&8' &&
 	test_fails_with 'Input/output error' flock 8 &&
 	{ exec 8>&-; } &&
-	flock -n m3/f true &&
+	echo new >m3/new && flock -n m3/f true &&
 	umount_zkfs m3
 EOT
 

@@ -102,6 +102,7 @@ struct fs {
 	struct identity identity;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */
+	struct scopes *scopes;         /* fs/lock/scope.h; NULL until the first exclusive lock */
 	struct change *change;
 	struct inject *inject;
 	struct inval *inval;

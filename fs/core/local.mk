@@ -7,10 +7,12 @@ fs_libfs_a_SOURCES += \
 	%D%/budget.c %D%/budget.h \
 	%D%/call.c %D%/call.h \
 	%D%/caller_mounts.c %D%/caller_mounts.h \
+	%D%/checks.c %D%/checks.h \
 	%D%/confine.c %D%/confine.h \
 	%D%/credentials.c %D%/credentials.h \
 	%D%/fresh.c %D%/fresh.h \
 	%D%/fs.h \
+	%D%/grant.c %D%/grant.h \
 	%D%/helper.c %D%/helper.h \
 	%D%/identity.c %D%/identity.h \
 	%D%/incidents.h \

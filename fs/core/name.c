@@ -357,21 +357,40 @@ static bool parse_sequence(const char *text, size_t size, int32_t *ret_number)
 	return true;
 }
 
+/* Whether the text begins with the pattern, in which '#' stands for a hexadecimal digit. */
+static bool begins_like(const char *text, size_t size, const char *pattern)
+{
+	for (size_t i = 0; pattern[i]; i++) {
+		if (i == size || (pattern[i] == '#' ? !is_hex(text + i, 1) : text[i] != pattern[i]))
+			return false;
+	}
+	return true;
+}
+
+#define KAZOO_ID   "################################"
+#define CURATOR_ID "_c_########-####-####-####-############-"
+
 bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed)
 {
-	static const char *const marks[] = {"__lock__", "__rlock__"};
-	enum { UUID_SIZE = 32 };
+	static const struct {
+		const char *prefix;
+		bool exclusive;
+	} kinds[] = {
+		{KAZOO_ID "__lock__", true},    {KAZOO_ID "__rlock__", false},
+		{CURATOR_ID "lock-", true},     {CURATOR_ID "__WRIT__", true},
+		{CURATOR_ID "__READ__", false},
+	};
 	const char *text = name.data;
 	size_t size = bytes_size(name);
 
-	if (size <= UUID_SIZE || !is_hex(text, UUID_SIZE))
+	if (size <= strlen(KAZOO_ID))
 		return false;
-	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
-		size_t prefix_size = UUID_SIZE + strlen(marks[i]);
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		size_t prefix_size = strlen(kinds[i].prefix);
 
-		if (size < prefix_size || memcmp(text + UUID_SIZE, marks[i], strlen(marks[i])) != 0)
+		if (!begins_like(text, size, kinds[i].prefix))
 			continue;
-		ret_parsed->exclusive = i == 0;
+		ret_parsed->exclusive = kinds[i].exclusive;
 		return parse_sequence(text + prefix_size, size - prefix_size, &ret_parsed->number);
 	}
 	return false;

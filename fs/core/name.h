@@ -50,7 +50,14 @@ static inline bool name_mode_has_lifetime(const struct create_mode *mode)
 /* ".ephemeral/.sequential", for messages and keys. */
 void name_mode_format(const struct create_mode *mode, char ret_text[64]);
 
-/* Whether it is a lock contender: "<32 hex>__lock__0000000003", or with "__rlock__" (shared). */
+/*
+ * Whether it is a lock contender. These are the names of kazoo and the mount, and of Curator:
+ *
+ *	exclusive                          shared
+ *	<32 hex>__lock__0000000003         <32 hex>__rlock__0000000003
+ *	_c_<UUID>-lock-0000000003
+ *	_c_<UUID>-__WRIT__0000000003       _c_<UUID>-__READ__0000000003
+ */
 struct contender_name {
 	bool exclusive;
 	int32_t number;

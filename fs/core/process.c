@@ -1,5 +1,6 @@
 #include "fs/core/process.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,10 +8,14 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "src/base/mem.h"
+#include "src/base/proc.h"
 #include "src/base/text.h"
 
 /* Space for the first lines: Name (at most 64 escaped bytes), Umask, State, Tgid, PPid. */
 enum { STATUS_SIZE = 512 };
+
+enum { PARENT_THREADS_MAX = 64 };
 
 /* The text after "\nkey:\t", or NULL. */
 static const char *field(const char *status, const char *key)
@@ -78,6 +83,60 @@ bool process_has_thread(pid_t process, pid_t thread)
 		return false;
 	(void)snprintf(path, sizeof(path), "/proc/%d/task/%d", (int)process, (int)thread);
 	return faccessat(AT_FDCWD, path, R_OK, 0) == 0;
+}
+
+static void add_children_of_thread(struct process_list *list, pid_t process, long thread)
+{
+	size_t capacity = 0;
+	char *word = NULL;
+	char path[64];
+	FILE *file;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/task/%ld/children", (int)process, thread);
+	file = fopen(path, "re");
+	if (!file)
+		return;
+	while (getdelim(&word, &capacity, ' ', file) > 0) {
+		list->ids = mem_realloc(list->ids, (list->count + 1) * sizeof(pid_t));
+		list->ids[list->count++] = (pid_t)strtol(word, NULL, 10);
+	}
+	free(word);
+	(void)fclose(file); /* it was only read */
+}
+
+void process_list_add_children(struct process_list *list, pid_t process)
+{
+	const struct dirent *entry;
+	char path[64];
+	DIR *threads;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/task", (int)process);
+	threads = opendir(path);
+	if (!threads)
+		return;
+	for (int count = 0; count < PARENT_THREADS_MAX && (entry = readdir(threads));) {
+		if (entry->d_name[0] == '.')
+			continue;
+		add_children_of_thread(list, process, strtol(entry->d_name, NULL, 10));
+		count++;
+	}
+	(void)closedir(threads); /* it was only read */
+}
+
+bool process_list_has(const struct process_list *list, pid_t process)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		if (list->ids[i] == process)
+			return true;
+	}
+	return false;
+}
+
+bool process_is_named(pid_t thread, const char *name)
+{
+	struct proc_process process;
+
+	return proc_read_process(thread, &process) && strcmp(process.name, name) == 0;
 }
 
 /* NSpid has our ID in each namespace, from that of /proc down to our own. */

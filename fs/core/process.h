@@ -18,6 +18,19 @@ pid_t process_group_of_thread(pid_t thread);
 /* Check a guess, which is cheap for any thread. */
 bool process_has_thread(pid_t process, pid_t thread);
 
+/* Process IDs. Zero is the empty list, and its owner frees ids. */
+struct process_list {
+	pid_t *ids;
+	size_t count;
+};
+
+/* Add the children of a process: those of its first 64 threads, if the kernel lists them. */
+void process_list_add_children(struct process_list *list, pid_t process);
+bool process_list_has(const struct process_list *list, pid_t process);
+
+/* Whether the thread's program has this name, of at most 15 bytes. */
+bool process_is_named(pid_t thread, const char *name);
+
 /* Whether /proc is that of our PID namespace. In another one, a caller's ID is somebody else's. */
 bool process_ids_match_proc(void);
 

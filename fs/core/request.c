@@ -33,6 +33,7 @@ static void free_if_done(struct request *request)
 {
 	if (!request->answered || request->in_flight > 0)
 		return;
+	grants_release(&request->grants);
 	free(request->changing);
 	free(request);
 }
@@ -270,6 +271,7 @@ struct submission {
 	request_then_fn then;
 	void *data;
 	char *path; /* of the znode that it changes; NULL for a read */
+	struct checks checks;
 };
 
 static void end_submission(struct submission *submission, const struct zk_reply *reply)
@@ -288,6 +290,8 @@ static void on_reply(const struct zk_reply *reply, void *data)
 {
 	struct submission *submission = data;
 	struct request *request = submission->request;
+	struct fs *fs = request->fs;
+	struct checked_reply checked;
 
 	if (reply->outcome == ZK_OUTCOME_LATE) {
 		withdraw(request, ETIMEDOUT);
@@ -295,7 +299,22 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	}
 	if (submission->path && !request->withdrawn)
 		reply_log_unknown(reply, submission->path);
-	end_submission(submission, reply);
+	checked_reply_init(&checked, &submission->checks, reply);
+	end_submission(submission, &checked.plain);
+	checked_reply_release(&checked, fs);
+}
+
+/* Return 0, or a negative errno after releasing zk_request. */
+static int prepare_change(struct submission *submission, struct zk_request *zk_request)
+{
+	const struct request *request = submission->request;
+
+	/* The caller has been told that nothing was done. */
+	if (request->withdrawn) {
+		zk_request_release(zk_request);
+		return -EINTR;
+	}
+	return checks_add(request->fs, &request->grants, NULL, zk_request, &submission->checks);
 }
 
 bool request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
@@ -306,16 +325,14 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
 	struct submission *submission = mem_alloc(sizeof(*submission));
 	struct zk_change change;
 	uint64_t id;
-	int error = -EINTR;
+	int error;
 
 	*submission = (struct submission){.request = request, .then = then, .data = data};
 	if (zk_change_read(zk_request->opcode, zk_request_body(zk_request), &change))
 		submission->path = bytes_dup(change.path);
 	request_hold(request);
-	/* The caller has been told that nothing was done. */
-	if (submission->path && request->withdrawn)
-		zk_request_release(zk_request);
-	else
+	error = submission->path ? prepare_change(submission, zk_request) : 0;
+	if (!error)
 		error = client_submit(request->fs->client, zk_request, on_reply, submission, &id);
 	if (error) {
 		request_reply_error(request, -error);

@@ -3,6 +3,7 @@
 
 #include <stdint.h>
 
+#include "fs/core/checks.h"
 #include "fs/core/fs.h"
 #include "src/base/buf.h"
 #include "src/client/client.h"
@@ -39,6 +40,7 @@ struct request {
 	struct fs *fs;
 	fuse_req_t fuse;
 	struct viewer caller;
+	struct grants grants; /* the locks that its changes depend on */
 	struct node *dirs[2];
 	struct node *inode;
 	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
@@ -91,10 +93,20 @@ void request_drop(struct request *request);
  * EIO and is not passed on. If the client refuses at once (too large, no
  * server), the caller is answered with that errno and then runs before this
  * returns, with ZK_OUTCOME_TIMED_OUT: it has had no effect. Only then is the result false.
+ * A change carries the checks of the request's grants, and is refused with EIO if one is lost.
  */
 typedef void (*request_then_fn)(struct request *request, const struct zk_reply *reply, void *data);
 bool request_submit(struct request *request, struct zk_request *zk_request, request_then_fn then,
 		    void *data);
+
+/* Return the size of the largest multi that still has space for those checks. */
+static inline size_t request_multi_size_max(const struct request *request)
+{
+	size_t size_max = fs_request_size_max(request->fs);
+	size_t size = checks_size(&request->grants, NULL);
+
+	return size_max > size ? size_max - size : 0;
+}
 
 void request_reply_error(struct request *request, int error); /* 0: success without a body */
 void request_reply_entry(struct request *request, struct node *node);

@@ -330,8 +330,9 @@ static void keep_unlinked(struct handle *handle)
 static void keep_error(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
+	bool is_lost = handle->lost || grants_have(&handle->grants, GRANT_LOST);
 
-	file->error_is_of_lost = handle->lost && (!file->error || file->error_is_of_lost);
+	file->error_is_of_lost = is_lost && (!file->error || file->error_is_of_lost);
 	file->error = error;
 	handle->error = error;
 }

@@ -49,7 +49,9 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	handle->commit.sent_after = zk_client_last_zxid(client_session(fs->client));
 	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
-	error = client_submit(fs->client, request, on_reply, handle, &id);
+	error = fence_add_checks(handle, request);
+	if (!error)
+		error = client_submit(fs->client, request, on_reply, handle, &id);
 	if (!error)
 		return true;
 	change_own_end(fs, own_change(handle), bytes_of_text(handle->commit.path), false);
@@ -150,14 +152,16 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 		commit_fail(handle, -error);
 		return;
 	}
-	fence_request(handle, version, &request);
+	zk_request_set_data(&request, bytes_of_text(handle->file->node->path),
+			    buf_bytes(&handle->commit.value), version);
+	handle->commit.write = COMMIT_BY_SET;
 	/* The znode of a lock is a child of the file, so a fence proves the file's identity too. */
 	handle->commit.czxid = handle->fence ? 0 : czxid_to_write(handle, newest);
 	if (!handle->fence)
 		zk_request_expect(&request, bytes_of_text(handle->file->node->path),
 				  handle->commit.czxid);
 	handle->commit.version = version;
-	if (handle->origin == HANDLE_CREATED && version == 0 && !handle->fence)
+	if (handle->origin == HANDLE_CREATED && version == 0 && !fence_covers(handle))
 		due_store_ahead(handle, handle->commit.value.size, 1);
 	(void)submit(handle, &request); /* it ends the commit after a failure */
 }
@@ -395,7 +399,7 @@ void commit_proceed(struct handle *handle)
 	/* An unborn file that needs no create is D/.data, and D may have got data meanwhile. */
 	bool is_known = !file->unborn && !file->unverified && !handle->commit.is_guarded;
 
-	if (file->unlinked || handle_is_barred(handle))
+	if (file->unlinked || handle_is_barred(handle) || grants_have(&handle->grants, GRANT_LOST))
 		commit_fail(handle, EIO);
 	else if (handle->commit.is_in_doubt)
 		refute_last_write(handle);
@@ -614,10 +618,8 @@ static void take_wrong_hit(struct handle *handle, const char *path)
 	commit_fail(handle, EIO);
 }
 
-static void on_reply(const struct zk_reply *reply, void *data)
+static void take_reply(struct handle *handle, const struct zk_reply *reply)
 {
-	struct handle *handle = data;
-	const struct zk_reply plain = fence_reply(handle, reply);
 	char *path;
 
 	reply_log_unknown(reply, handle->commit.path);
@@ -628,11 +630,22 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	path = commit_end_request(&handle->commit);
 	if (reply->outcome == ZK_OUTCOME_REPLIED)
 		handle->commit.losses = 0; /* the request does not break connections */
-	if (reply_errno(&plain) != 0)
-		take_failure(handle, &plain, path);
-	else if (has_hit_other_file(handle, &plain))
+	if (reply_errno(reply) != 0)
+		take_failure(handle, reply, path);
+	else if (has_hit_other_file(handle, reply))
 		take_wrong_hit(handle, path);
 	else
-		take_success(handle, &plain, path);
+		take_success(handle, reply, path);
 	free(path);
+}
+
+static void on_reply(const struct zk_reply *reply, void *data)
+{
+	struct handle *handle = data;
+	struct fs *fs = handle->file->fs;
+	struct checked_reply checked;
+
+	checked_reply_init(&checked, &handle->checks, reply);
+	take_reply(handle, &checked.plain);
+	checked_reply_release(&checked, fs);
 }

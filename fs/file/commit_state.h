@@ -31,7 +31,6 @@ enum commit_state {
 enum commit_write {
 	COMMIT_BY_CREATE,
 	COMMIT_BY_SET,
-	COMMIT_BY_FENCED_SET, /* see fs/file/fence.h */
 };
 
 enum commit_delay {

@@ -1,60 +1,62 @@
 #include "fs/file/fence.h"
 
+#include <errno.h>
 #include <string.h>
 
-#include "src/zk/code.h"
+#include "fs/file/commit.h"
 
 static size_t value_size_max(const struct handle *handle)
 {
-	size_t request_size_max = fs_request_size_max(handle->file->fs);
-	/* Each operation has a header, a path and a version; setData also has the value's size. */
-	size_t check_size = ZK_MULTI_HEADER_SIZE + (4 + strlen(handle->fence)) + 4;
-	size_t set_size = ZK_MULTI_HEADER_SIZE + (4 + strlen(handle->file->node->path)) + 4 + 4;
-	size_t overhead = 8 + check_size + set_size + ZK_MULTI_HEADER_SIZE;
+	const struct file *file = handle->file;
+	size_t size = checks_size(&handle->grants, handle->fence);
+	/* A setData has the request's header, a path, the value's size and a version. */
+	size_t set_size = 8 + (4 + strlen(file->node->path)) + 4 + 4;
+	/* The draft's own limit allows for the ACL of a create. */
+	size_t size_max =
+		file->unborn ? handle->content.draft.size_max : fs_request_size_max(file->fs);
+	size_t overhead = size + 2 * (size_t)ZK_MULTI_HEADER_SIZE + (file->unborn ? 0 : set_size);
 
-	return request_size_max > overhead ? request_size_max - overhead : 0;
+	if (size == 0)
+		return SIZE_MAX;
+	return size_max > overhead ? size_max - overhead : 0;
 }
 
 void fence_set(struct handle *handle, const char *path)
 {
 	handle->fence = path;
-	handle->content.fenced_size_max = path ? value_size_max(handle) : SIZE_MAX;
+	handle->content.fenced_size_max = value_size_max(handle);
+}
+
+int fence_edit(struct handle *handle, const struct request *request)
+{
+	bool is_refused = grants_have(&request->grants, GRANT_LOST);
+
+	if (request->grants.count == 0 && handle->grants.count == 0)
+		return 0;
+	/* Others may share a log with the former holder, and their lines must not fail with its. */
+	if (handle->content.append && handle->was_edited && is_refused)
+		return EIO;
+	if (handle->content.append && grants_have(&handle->grants, GRANT_LOST))
+		handle_commit(handle, NULL, NULL);
+	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle))
+		grants_release(&handle->grants);
+	/* A draft that lacks a refused edit must fail too. */
+	grants_merge(&handle->grants, &request->grants);
+	handle->content.fenced_size_max = value_size_max(handle);
+	return grants_have(&handle->grants, GRANT_LOST) ? EIO : 0;
 }
 
 bool fence_covers(const struct handle *handle)
 {
-	return handle->fence;
-}
-
-void fence_request(struct handle *handle, int32_t version, struct zk_request *ret_request)
-{
-	struct bytes path = bytes_of_text(handle->file->node->path);
-
-	handle->commit.write = handle->fence ? COMMIT_BY_FENCED_SET : COMMIT_BY_SET;
-	if (!handle->fence) {
-		zk_request_set_data(ret_request, path, buf_bytes(&handle->commit.value), version);
-		return;
+	for (size_t i = 0; i < handle->grants.count; i++) {
+		if (handle->grants.items[i]->state != GRANT_RELEASED)
+			return true;
 	}
-	zk_request_multi_begin(ret_request);
-	zk_request_multi_check(ret_request, bytes_of_text(handle->fence), -1);
-	zk_request_multi_set_data(ret_request, path, buf_bytes(&handle->commit.value), version);
-	zk_request_multi_end(ret_request);
+	return handle->fence != NULL;
 }
 
-struct zk_reply fence_reply(const struct handle *handle, const struct zk_reply *reply)
+int fence_add_checks(struct handle *handle, struct zk_request *request)
 {
-	struct zk_reply plain = *reply;
-	struct zk_multi_header header;
-	size_t failed_at = 0;
-
-	if (handle->commit.write != COMMIT_BY_FENCED_SET || reply->outcome != ZK_OUTCOME_REPLIED ||
-	    reply->code != ZK_OK)
-		return plain;
-	plain.code = zk_multi_reply_error(reply->body, &failed_at);
-	if (plain.code == ZK_NONODE && failed_at == 0)
-		return (struct zk_reply){.outcome = ZK_OUTCOME_EXPIRED, .code = ZK_SESSIONEXPIRED};
-	/* A check has no result, so the Stat follows the second header. */
-	zk_multi_header_read(&plain.body, &header);
-	zk_multi_header_read(&plain.body, &header);
-	return plain;
+	return checks_add(handle->file->fs, &handle->grants, handle->fence, request,
+			  &handle->checks);
 }

@@ -4,27 +4,24 @@
 #include "fs/file/handle.h"
 
 /*
- * Fences. Another client can delete the znode of a lock, and the next holder can write before this
- * mount hears of it. So a handle that holds a lock commits with a multi: a check that the lock's
- * znode exists, then the setData. That znode's name is never used again.
+ * Fences: the locks on which the commit of a handle depends, and which its transaction checks
+ * (fs/core/checks.h). They are the handle's own lock, shared or not, and the grants under which its
+ * draft was edited. A grant that is released stops counting. One that is lost fails the draft, even
+ * after the lock's descriptor has been closed.
  *
- * The check takes space in the request, so the largest value is smaller under a lock. Attributes
- * are not fenced, because a multi cannot hold a setACL.
+ * The checks take space in the request, so the largest value is smaller under a lock.
  */
 
-/* Later commits depend on this znode; NULL: on none. path must stay valid until the next call. */
+/* The znode of the handle's own lock, or NULL. path must stay valid until the next call. */
 void fence_set(struct handle *handle, const char *path);
 
-/* Whether the handle's commit depends on a lock. */
+/* The request is about to edit the handle's draft. Return 0, or EIO if it must not. */
+int fence_edit(struct handle *handle, const struct request *request);
+
+/* Whether the handle's commit depends on a lock, held or lost. */
 bool fence_covers(const struct handle *handle);
 
-/* The request that sets the file's data to handle->commit.value. */
-void fence_request(struct handle *handle, int32_t version, struct zk_request *ret_request);
-
-/*
- * The reply to that request, as a plain setData would have got it. If the lock's znode is gone, the
- * outcome is that of an expired session.
- */
-struct zk_reply fence_reply(const struct handle *handle, const struct zk_reply *reply);
+/* checks_add for the write of a commit. handle->checks then describes the request. */
+int fence_add_checks(struct handle *handle, struct zk_request *request);
 
 #endif

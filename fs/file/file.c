@@ -12,6 +12,7 @@
 #include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
+#include "fs/file/fence.h"
 #include "fs/file/handle.h"
 #include "fs/file/refresh.h"
 #include "fs/file/settle.h"
@@ -621,7 +622,9 @@ static void on_settled(void *data, int error)
 		handle = handle_new(file_of(fs, node), O_WRONLY, 0);
 		operation = operation_new(request, handle);
 		operation->attr = true;
-		error = -content_truncate(&handle->content, truncation.size);
+		error = fence_edit(handle, request);
+		if (!error)
+			error = -content_truncate(&handle->content, truncation.size);
 		if (!error)
 			due_clear_setuid(handle, &request->caller);
 		handle_changed(handle);

@@ -449,6 +449,7 @@ static void handle_free(struct handle *handle)
 	}
 	content_release(&handle->content);
 	commit_release(&handle->commit);
+	grants_release(&handle->grants);
 	free(handle->duty.after_ahead);
 	free(handle);
 }

@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "fs/core/birth.h"
+#include "fs/core/checks.h"
 #include "fs/core/credentials.h"
 #include "fs/core/fs.h"
 #include "fs/file/commit_state.h"
@@ -175,6 +176,8 @@ struct handle {
 
 	/* Its commit: */
 	struct commit commit;
+	struct grants grants; /* those that its draft was edited under: fs/file/fence.h */
+	struct checks checks; /* of its latest write */
 	struct handle_duty duty;
 	struct heap_entry idle; /* in files->idle */
 	int error;              /* of a failed commit, until a FLUSH reports it */

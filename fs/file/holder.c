@@ -24,6 +24,7 @@ struct search {
 	pid_t closer;  /* its process */
 	pid_t process; /* the one that is being looked at */
 	unsigned descriptor_count;
+	int ignored_count; /* so many more descriptors of the file don't count */
 	bool lacks_inodes; /* an fdinfo was readable, but had no inode number */
 };
 
@@ -144,6 +145,8 @@ static enum finding look_at_process(struct search *search, pid_t process)
 	while (finding == FOUND_NONE && (entry = readdir(dir))) {
 		if (entry->d_name[0] != '.')
 			finding = look_at_descriptor(search, dirfd(dir), entry->d_name);
+		if (finding == FOUND_HOLDER && search->ignored_count-- > 0)
+			finding = FOUND_NONE;
 	}
 	(void)closedir(dir); /* nothing was written */
 	return finding;
@@ -318,4 +321,57 @@ enum finding holder_find(struct holders *holders, const struct held_file *file, 
 	/* A child that is about to run another program has such descriptors for a moment only. */
 	search.flags_mask |= O_CLOEXEC;
 	return a_younger_may_hold(holders, &search) ? FOUND_HOLDER : FOUND_NONE;
+}
+
+enum finding holder_find_more_than(struct holders *holders, const struct held_file *file,
+				   pid_t process, int count)
+{
+	struct search search = {.holders = holders,
+				.file = file,
+				.flags_mask = TELLING_FLAGS | O_PATH,
+				.ignored_count = count};
+
+	return look_at_process(&search, process);
+}
+
+/* ---- a list ---- */
+
+static void list_descriptor(struct descriptor_list *list, const char *text)
+{
+	const char *flags = strstr(text, "\nflags:");
+	const char *ino = strstr(text, "\nino:");
+
+	if (!flags || !ino)
+		return;
+	list->items[list->count].ino = strtoull(ino + strlen("\nino:"), NULL, DECIMAL);
+	list->items[list->count++].flags = (int)strtol(flags + strlen("\nflags:"), NULL, OCTAL);
+}
+
+void holder_list(pid_t process, struct descriptor_list *ret_list)
+{
+	const struct dirent *entry;
+	char text[TEXT_SIZE] = "";
+	char path[64];
+	DIR *dir;
+
+	ret_list->count = 0;
+	(void)snprintf(path, sizeof(path), "/proc/%d/fdinfo", (int)process);
+	dir = opendir(path);
+	if (!dir)
+		return;
+	for (int i = 0; i < HOLDER_LIST_MAX && (entry = readdir(dir)); i++) {
+		if (entry->d_name[0] != '.' && read_text_at(dirfd(dir), entry->d_name, text) == 0)
+			list_descriptor(ret_list, text);
+	}
+	(void)closedir(dir); /* nothing was written */
+}
+
+bool holder_list_has(const struct descriptor_list *list, const struct held_file *file)
+{
+	for (size_t i = 0; i < list->count; i++) {
+		if (is_ino(list->items[i].ino, file->ino) &&
+		    !((list->items[i].flags ^ file->flags) & TELLING_FLAGS))
+			return true;
+	}
+	return false;
 }

@@ -69,4 +69,23 @@ enum finding { FOUND_NONE, FOUND_HOLDER, FOUND_HIDDEN };
 enum finding holder_find(struct holders *holders, const struct held_file *file, pid_t closer,
 			 bool skips_closer, pid_t opener);
 
+/* Whether one process has more than that many descriptors of the file. */
+enum finding holder_find_more_than(struct holders *holders, const struct held_file *file,
+				   pid_t process, int count);
+
+/* The first descriptors of a process, for a comparison with many files. */
+enum { HOLDER_LIST_MAX = 64 };
+
+struct descriptor_list {
+	struct {
+		uint64_t ino;
+		int flags;
+	} items[HOLDER_LIST_MAX];
+	size_t count;
+};
+
+void holder_list(pid_t process, struct descriptor_list *ret_list);
+/* This ignores the device and the position. */
+bool holder_list_has(const struct descriptor_list *list, const struct held_file *file);
+
 #endif

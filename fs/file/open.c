@@ -16,6 +16,7 @@
 #include "fs/file/access.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
+#include "fs/file/fence.h"
 #include "fs/file/owner.h"
 #include "fs/file/settle.h"
 #include "fs/file/ttl.h"
@@ -207,6 +208,7 @@ void opening_answer(struct opening *opening, int flags)
 		handle->held.last_pid = holder_last_pid(&opening->fs->files->holders);
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
+	(void)fence_edit(handle, opening->request); /* after a loss, its writes and commit fail */
 	handle_changed(handle);
 	/* The next fstat(2) has to tell the size of this version. */
 	if (handle->content.base && handle->content.base->mzxid != opening->node->cached_mzxid) {

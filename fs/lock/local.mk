@@ -8,4 +8,5 @@ fs_libfs_a_SOURCES += \
 	%D%/lock_impl.h \
 	%D%/lock_lease.c \
 	%D%/lock_query.c \
-	%D%/lock_range.c %D%/lock_range.h
+	%D%/lock_range.c %D%/lock_range.h \
+	%D%/scope.c %D%/scope.h

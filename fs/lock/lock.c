@@ -96,6 +96,8 @@ static void end(struct lock *lock)
 
 	unpark(lock);
 	list_remove(&lock->link);
+	if (lock->scope)
+		scope_end(lock->scope, lock->state == LOCK_RELEASING);
 	update_fence(handle);
 	if (lock->contender)
 		contender_end(lock->contender);
@@ -200,6 +202,8 @@ static void report_loss(struct lock *lock, const char *why)
 	const struct file *file = lock->handle->file;
 
 	lock->is_lost = true;
+	if (lock->scope)
+		scope_set_state(lock->scope, GRANT_LOST);
 	incident_count(&file->fs->incidents.lock_lost);
 	log_warn("lock", "%s: the %s lock of process %d is lost: %s", file->node->path,
 		 lock_kind(lock), (int)lock->process, why);
@@ -347,6 +351,8 @@ void lock_flush(struct request *request, struct fuse_file_info *fi)
 	struct lock_owner owner = {.id = fi->lock_owner};
 	struct lock *lock = find_held(handle_of(fi)->file, owner);
 
+	scopes_note_close(handle_of(fi), &request->caller);
+	scopes_end_lost(handle_of(fi), &owner);
 	if (!lock) {
 		file_flush(request, fi);
 		return;
@@ -370,6 +376,7 @@ void lock_release(const struct fuse_file_info *fi)
 {
 	for (struct lock *lock; (lock = find_of_handle(handle_of(fi)));)
 		release(lock, NULL, NULL);
+	scopes_end_lost(handle_of(fi), NULL);
 }
 
 /* ---- what a process has already ---- */
@@ -424,6 +431,9 @@ static void grant(void *data, int error)
 	lock->state = LOCK_HELD;
 	lock->since_ms = msec_wall();
 	lock->handle->lock_count++;
+	if (lock->ranges.exclusive && !contender_is_unlinked(lock->contender))
+		lock->scope = scope_new(lock->handle, lock->owner, lock->process,
+					contender_path(lock->contender));
 	update_fence(lock->handle);
 	handle_changed(lock->handle);
 	/* The last holder may have created names that no event reports. */
@@ -618,6 +628,8 @@ void lock_set(struct request *request, struct fuse_file_info *fi, const struct l
 	struct lock_ranges before = held ? held->ranges : (struct lock_ranges){0};
 	struct lock_ranges after = lock_ranges_set(before, call->range, call->type);
 
+	if (call->type == LOCK_TYPE_NONE)
+		scopes_end_lost(handle, &call->owner);
 	if (handle->lost && call->type != LOCK_TYPE_NONE) {
 		request_reply_error(request, EIO);
 	} else if (held && !after.locked) {
@@ -689,6 +701,7 @@ bool lock_any_in_transit(const struct fs *fs)
 
 void lock_free_all(struct fs *fs)
 {
+	scopes_free(fs);
 	list_for_each (&fs->files->all, at) {
 		struct file *file = list_item(at, struct file, link);
 

@@ -20,7 +20,8 @@
  *  3. What the owner has written to the file is committed before its lock is released.
  *  4. A lock ends with the close of its descriptor, and with its process. It is lost when the
  *     session expires or another client deletes its znode. Its handle then loses all its locks,
- *     and gives EIO. Until the mount hears of that, fs/file/fence.h stops its commits.
+ *     and gives EIO. So does every change in the scope of an exclusive lock (fs/lock/scope.h).
+ *     Until the mount hears of the loss, the server refuses them (fs/core/checks.h).
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
  *  6. A lock is leased once its holder has asked how long it is certainly held. The mount keeps
  *     that promise: it doesn't remove the file, and doesn't close the session (fs/ending.h).

@@ -4,6 +4,7 @@
 #include "fs/file/handle.h"
 #include "fs/lock/contender.h"
 #include "fs/lock/lock.h"
+#include "fs/lock/scope.h"
 
 /* What the lock*.c files share. A lock goes through these states, in this order. */
 enum lock_state {
@@ -32,6 +33,7 @@ struct lock {
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
 	struct list callers;         /* who waits for it: threads, and heirs of the descriptor */
 	struct parking *parking;     /* set while it contends without a caller */
+	struct scope *scope;         /* from LOCK_HELD on, if it is exclusive; else NULL */
 };
 
 /* Whether the lock is held, and not lost. */

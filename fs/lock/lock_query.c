@@ -157,10 +157,13 @@ void lock_add_deletes(const struct node *node, struct zk_request *request)
 
 		if (!lock->handle->lost && is_first_of_its_contender(lock))
 			contender_add_delete(lock->contender, request);
+		if (lock->scope)
+			scope_set_state(lock->scope, GRANT_REMOVING);
 	}
 }
 
 void lock_end_deletes(struct fs *fs, struct bytes path, bool succeeded)
 {
+	scopes_end_removal(fs, path, succeeded);
 	contenders_end_deletes(fs, path, succeeded);
 }

@@ -148,7 +148,7 @@ static void submit(struct linking *linking, struct bytes value, const struct zk_
 	zk_request_multi_create_ttl(&multi, to_path(linking), value, acls,
 				    name_mode_flags(&linking->mode), linking->mode.ttl_ms);
 	zk_request_multi_end(&multi);
-	if (zk_request_size(&multi) > fs_request_size_max(fs)) {
+	if (zk_request_size(&multi) > request_multi_size_max(linking->request)) {
 		zk_request_release(&multi);
 		fail(linking, EFBIG);
 		return;

@@ -571,7 +571,8 @@ static void on_unlinked_locked(struct request *request, const struct zk_reply *r
 	int error = reply_multi_errno(reply, &code, &at);
 
 	lock_end_deletes(op->fs, op_path(op), !error);
-	end_unlink(op, error);
+	/* If the file is gone, so is the lock. */
+	end_unlink(op, code == ZK_NONODE ? EIO : error);
 }
 
 /* The holder removes file and lock at once, so that nobody else can have it in between. */

@@ -375,11 +375,12 @@ static void refresh_after_multi(struct renaming *renaming)
 void rename_submit(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
+	size_t size_max = request_multi_size_max(renaming->request);
 	struct zk_request zk_request;
 
 	renaming->has_marker = can_have_marker(renaming);
 	build(renaming, &zk_request);
-	if (zk_request_size(&zk_request) > fs_request_size_max(fs) &&
+	if (zk_request_size(&zk_request) > size_max &&
 	    (skip_after_overflow(&renaming->skips) || renaming->has_marker ||
 	     renaming->target_at > 0)) {
 		zk_request_release(&zk_request);
@@ -387,7 +388,7 @@ void rename_submit(struct renaming *renaming)
 		renaming->omits_notice = true;
 		build(renaming, &zk_request);
 	}
-	if (zk_request_size(&zk_request) > fs_request_size_max(fs)) {
+	if (zk_request_size(&zk_request) > size_max) {
 		zk_request_release(&zk_request);
 		rename_leave_to_copy(renaming);
 		return;

@@ -413,7 +413,7 @@ static void submit(struct tree_renaming *renaming)
 	struct zk_request zk_request;
 
 	build(renaming, &zk_request);
-	if (zk_request_size(&zk_request) > fs_request_size_max(renaming->fs)) {
+	if (zk_request_size(&zk_request) > request_multi_size_max(renaming->request)) {
 		zk_request_release(&zk_request);
 		if (skip_after_overflow(&renaming->skips))
 			submit(renaming);

@@ -46,6 +46,7 @@ DIFFERENCES = {
     "lock order": "Locks are granted in the order of the requests.",
     "broken lock": "or when another client deletes its znode. The mount then logs a warning, and "
                    "the descriptor fails with EIO",
+    "fenced holder": "After the loss of an exclusive lock, all changes by its holder fail",
     "expiry": "When the session expires, its ephemeral znodes and locks are gone, and files that "
               "were open fail with EIO",
     "stale reads": "anything that is not cached fails with ETIMEDOUT",

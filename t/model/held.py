@@ -34,6 +34,7 @@ class Held:
     read_value: bytes = None
     was_renamed: bool = False   # since that read
     lock: str = None        # the full path of its lock's znode
+    is_exclusive: bool = False  # its lock is, or was when it was lost, and is not unlocked yet
 
     @property
     def mount(self):

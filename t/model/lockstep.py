@@ -37,9 +37,27 @@ def compare(world, user, call, actual):
     return actual
 
 
+def end_fence(world, lost):
+    """A user that has lost an exclusive lock can change nothing until it unlocks."""
+    actor = lost.user.actor
+    allow("fenced holder")
+    expect_among(actor.call("mkdir", "/fenced", 0o777), ["EIO", "EACCES", "ENOENT"],
+                 "a former holder changes nothing")
+    actor.must("lock", lost.slot, "flock", "unlock", False)
+    lost.is_exclusive = False
+    for held in world.held_on(lost.mount):
+        if held.user is lost.user and held.draft and (held.path or held.fate):
+            expect_among(actor.call("fsync", held.slot), ["EIO", "ESTALE"],
+                         "what was written under a lost lock is not committed")
+            discard(world, held)
+
+
 def prepare(world, mount):
     """Many calls commit the drafts of their mount, so the test commits them first."""
     world.catch_up(mount)
+    for held in world.held_on(mount):
+        if held.is_exclusive and held.fate in (BROKEN, EXPIRED) and is_open(world, held):
+            end_fence(world, held)
     for held in world.held_on(mount):
         commit_draft(world, held)
 

@@ -57,7 +57,7 @@ MUTATIONS = {
     "broken-lock-goes-unnoticed": Mutation(
         2, "fs/lock/contenders.c", "contender_take_deletion(holder);", ";"),
     "commit-without-fence": Mutation(
-        2, "fs/file/fence.c", "bytes_of_text(handle->fence), -1", "path, -1"),
+        2, "fs/core/checks.c", "bytes_of_text(chosen.paths[i]), -1", 'bytes_of_text("/"), -1'),
 
     "mv-keeps-mode-of-target": Mutation(
         1, "fs/names/rename.c", "!attrs_differences(&source, &target)", "true"),

@@ -37,6 +37,7 @@ def flock(world, key, kind):
     count = result is None and kind != "unlock"
     eventually(lambda: len(own()) != count and f"it has {own()}", "each lock has one znode")
     old, held.lock = held.lock, min(own(), default=None)
+    held.is_exclusive = count and kind == "exclusive"
     is_converted = old and kind == "shared" and allow("converted lock")
     if held.read_zxid and held.lock not in (None, old) and not is_converted:
         lockstep.note_read(world, held)

@@ -304,11 +304,12 @@ static void what_zookeeper_takes_in_no_name_is_stored_behind_a_mark(void **state
 
 static void lock_contenders_are_known_by_their_names(void **state)
 {
-#define UUID "0123456789abcdef0123456789abcdef"
+#define UUID    "0123456789abcdef0123456789abcdef"
+#define CURATOR "_c_01234567-89ab-cdef-0123-456789abcdef-"
 	static const char *const contenders[] = {
-		UUID "__lock__0000000003",
-		UUID "__rlock__2147483647",
-		UUID "__lock__-000000001",
+		CURATOR "lock-0000000003",    CURATOR "__WRIT__0000000003",
+		CURATOR "__READ__0000000003", UUID "__lock__0000000003",
+		UUID "__rlock__2147483647",   UUID "__lock__-000000001",
 		UUID "__lock__-2147483648",
 	};
 	static const char *const others[] = {
@@ -320,6 +321,9 @@ static void lock_contenders_are_known_by_their_names(void **state)
 		"0123456789ABCDEF0123456789abcdef__lock__0000000003",
 		UUID,
 		"lock-0000000001",
+		CURATOR "lock-",
+		CURATOR "loc",
+		CURATOR "latch-0000000003",
 		"",
 	};
 
