@@ -47,8 +47,10 @@ DIFFERENCES = {
     "broken lock": "or when another client deletes its znode. The mount then logs a warning, and "
                    "the descriptor fails with EIO",
     "fenced holder": "After the loss of an exclusive lock, all changes by its holder fail",
-    "expiry": "When the session expires, its ephemeral znodes and locks are gone, and files that "
-              "were open fail with EIO",
+    "expiry": "When the session expires, its ephemeral znodes and locks are gone, and open files "
+              "fail with EIO",
+    "recreated file": "A write or a rename can overwrite the new file; the write then fails with "
+                      "EIO",
     "stale reads": "anything that is not cached fails with ETIMEDOUT",
     "stale modes": "The cache does not notice ACL changes.",
     "stale changes": "changes, new locks and fsync fail at once with EROFS",

@@ -41,7 +41,7 @@ MUTATIONS = {
     "descriptor-keeps-old-version": Mutation(
         1, "fs/file/content.c", "(offset == 0 && content->first_read_done)", "false"),
     "descriptor-survives-expiry": Mutation(
-        2, "fs/file/settle.c", "link)->lost = true;", "link)->lost = false;"),
+        2, "fs/file/outage.c", "handle->lost = true;", "handle->lost = false;"),
     "killed-writer-commits": Mutation(
         9, "fs/file/closer.c", "death.signal == 0 || death.signal == SIGPIPE", "true"),
     "nested-close-commits": Mutation(

@@ -221,6 +221,8 @@ static void a_job_that_may_be_queued_is_not_queued_again(void **state)
 	writes(handle, "job");
 	expire_in_doubt(handle);
 	answer_probe((struct zk_stat){.pzxid = world.last_zxid + 1});
+	answer_code(ZK_OK);
+	answer_code(ZK_NONODE); /* the server has no history */
 	expect_saved(handle, EIO, "job");
 }
 
