@@ -1,10 +1,13 @@
 #include "fs/gate.h"
 
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "fs/core/place.h"
 #include "fs/core/reply.h"
+#include "fs/file/access.h"
+#include "fs/file/admit.h"
 #include "fs/file/sync.h"
 #include "src/base/mem.h"
 
@@ -20,6 +23,7 @@ struct waiter {
 	char *name; /* owned */
 	enum gate_need need;
 	bool is_root;
+	bool awaits_stat;   /* Its node is read with the sync. */
 	uint64_t ask_count; /* when it arrived */
 	msec_t arrived_ms;
 };
@@ -29,9 +33,8 @@ struct gate {
 	struct loop_hook hook;
 	struct list waiters; /* oldest first */
 	uint64_t ask_count;
-	bool is_listening; /* The server reports the changes that no event does. */
 	bool has_declined; /* The last sync has asked for no lease. */
-	bool awaits_dirs;  /* The reads that follow the last sync are in flight. */
+	bool awaits_stats; /* The reads that follow the last sync are in flight. */
 };
 
 static bool is_unsupported(const struct fs *fs)
@@ -89,7 +92,7 @@ static bool is_covered(const struct gate *gate, const struct waiter *waiter)
 	const struct fs *fs = gate->fs;
 
 	if (waiter->ask_count < gate->ask_count)
-		return waiter->need != GATE_NAMES || !gate->awaits_dirs;
+		return !waiter->awaits_stat || !gate->awaits_stats;
 	return zk_read_lease_left_ms(&fs->fresh.lease, waiter->arrived_ms) > 0 &&
 	       (waiter->need == GATE_ATTRS || !is_unsupported(fs));
 }
@@ -113,7 +116,7 @@ static void release_covered(struct gate *gate)
 
 static bool is_asking(const struct gate *gate)
 {
-	return gate->fs->fresh.lease.is_asking || gate->awaits_dirs;
+	return gate->fs->fresh.lease.is_asking || gate->awaits_stats;
 }
 
 static void fail(struct gate *gate, int error)
@@ -134,43 +137,56 @@ static void on_synced(const struct zk_reply *reply, void *data)
 	}
 	grant = gate->has_declined ? ZK_LEASE_DENIED : zk_lease_grant_read(reply->body);
 	zk_read_lease_take(&fs->fresh.lease, grant);
+	fs->fresh.synced_ms = loop_now_ms(fs->loop);
+	fs->fresh.synced_connection = fs->connection_count;
 	if (grant == ZK_LEASE_GRANTED)
 		fs->fresh.cached_until_ms = fs->fresh.lease.until_ms;
-	if (grant != ZK_LEASE_UNSUPPORTED && !gate->is_listening)
+	if (grant != ZK_LEASE_UNSUPPORTED && !fs->fresh.is_listening)
 		sync_forget_acls(fs);
 	if (!gate->has_declined)
-		gate->is_listening = grant != ZK_LEASE_UNSUPPORTED;
+		fs->fresh.is_listening = grant != ZK_LEASE_UNSUPPORTED;
 	release_covered(gate);
 }
 
-static void on_dirs(const struct zk_reply *reply, void *data)
+static void on_stats(const struct zk_reply *reply, void *data)
 {
 	struct gate *gate = data;
 
-	gate->awaits_dirs = false;
+	gate->awaits_stats = false;
 	if (!is_asking(gate))
 		release_covered(gate);
 }
 
-static void ask_for_dirs(struct gate *gate)
+static bool doubts_permission(struct fs *fs, const struct waiter *waiter)
+{
+	return waiter->need == GATE_VALUE && (waiter->call.fi.flags & O_ACCMODE) != O_RDONLY &&
+	       !access_is_known(fs, bytes_of_text(waiter->call.node->path), ZK_PERM_WRITE,
+				loop_now_ms(fs->loop));
+}
+
+static void ask_for_stats(struct gate *gate)
 {
 	struct fs *fs = gate->fs;
 	struct zk_request last;
 	bool has_asked = false;
 
 	list_for_each (&gate->waiters, at) {
-		const struct waiter *waiter = list_item(at, struct waiter, link);
+		struct waiter *waiter = list_item(at, struct waiter, link);
+		struct bytes path = bytes_of_text(waiter->call.node->path);
 
-		if (waiter->need != GATE_NAMES)
+		waiter->awaits_stat = waiter->need == GATE_NAMES || doubts_permission(fs, waiter);
+		if (!waiter->awaits_stat)
 			continue;
-		znode_refresh(fs, bytes_of_text(waiter->call.node->path), ZNODE_STAT);
+		znode_refresh(fs, path, ZNODE_STAT);
+		if (waiter->need == GATE_VALUE)
+			admit_prepare(fs, path);
 		has_asked = true;
 	}
 	if (!has_asked)
 		return;
 	zk_request_exists(&last, bytes_of_text(fs->root_path), false);
 	last.connection_bound = true;
-	gate->awaits_dirs = client_submit(fs->client, &last, on_dirs, gate, NULL) == 0;
+	gate->awaits_stats = client_submit(fs->client, &last, on_stats, gate, NULL) == 0;
 }
 
 /* A stale node gives up a connection without a quorum only if a read waits for it. */
@@ -189,7 +205,7 @@ static void ask(struct gate *gate)
 	int error;
 
 	gate->ask_count++;
-	gate->has_declined = fs->fresh.is_declining && gate->is_listening;
+	gate->has_declined = fs->fresh.is_declining && fs->fresh.is_listening;
 	zk_read_lease_ask(&fs->fresh.lease, fresh_now_ms());
 	zk_request_sync(&sync, bytes_of_text(gate->has_declined ? "/" : ZK_READ_LEASE_PATH));
 	error = client_submit(fs->client, &sync, on_synced, gate, NULL);
@@ -197,8 +213,8 @@ static void ask(struct gate *gate)
 		fail(gate, -error);
 		return;
 	}
-	if (!gate->is_listening)
-		ask_for_dirs(gate);
+	if (!fs->fresh.is_listening)
+		ask_for_stats(gate);
 	if (fs->options->stale_ms > 0)
 		follow_with_read(fs);
 }
@@ -319,7 +335,7 @@ void gate_pass_root(struct gated *call)
 
 void gate_disconnected(struct gate *gate)
 {
-	gate->is_listening = false;
+	gate->fs->fresh.is_listening = false;
 }
 
 void gate_print_status(const struct gate *gate, struct buf *buf)

@@ -11,7 +11,8 @@
  *
  * Where the servers have no leases, one sync a second keeps attributes that recent, and only opens,
  * listings and missing names wait for their own: close-to-open, as in NFS. Such a server reports
- * no child that the session may not read, so their directory is asked for with that sync.
+ * no child that the session may not read, so their directory is asked for with that sync. Nor does
+ * it report a setACL, so the same holds for a file that is opened for writing.
  *
  * A request fails as its sync does. A stale mount lets all pass while it has no server.
  */

@@ -15,6 +15,7 @@
 #include "fs/events/inject.h"
 #include "fs/events/recall.h"
 #include "fs/failover.h"
+#include "fs/file/admit.h"
 #include "fs/file/file.h"
 #include "fs/file/outage.h"
 #include "fs/file/temporary.h"
@@ -559,6 +560,7 @@ static void init_fs(struct mount *mount)
 	node_table_init(fs);
 	budget_init(&fs->budget, options);
 	fs->files = files_new(fs);
+	fs->admission = admit_new(fs);
 	predecessors_init(&fs->predecessors);
 	identity_init(&fs->identity, options);
 	fs->contenders = contenders_new(fs, lock_end_lost);
@@ -615,6 +617,7 @@ static void release(struct mount *mount)
 	stale_free(mount->stale);
 	file_discard_unfinished(fs);
 	client_free(fs->client);
+	admit_free(fs->admission);
 	gate_free(fs->gate);
 	recall_free(fs->recall);
 	herd_free(mount->herd);

@@ -60,7 +60,7 @@ cmocka.h
 driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer body admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
-server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage holders sides barrier past watching read proposal forward sync move removal relay learners establish intake role hold commit'
+server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage holders sides past proposal forecast barrier watching read forward sync move removal relay learners establish intake role hold commit'
 
 # The consensus core's modules from the bottom up (replica/zab/zab_impl.h); none calls a later one.
 zab_parts='election_trace election_votes election_send formation candidacy election election_check
@@ -84,9 +84,9 @@ events/
 	inject_move recall change_raise new_calls reach notifier prefetch turn inject change_one_shot
 	compare_names compare former moves change event_line inject_answer inject_follow readers
 file/
-	access commit_state draft content holder opener policy writer tether ttl view rescue handle due
-	facts doubt commit fence commit_send closer refresh settle outage temporary owner open create pages
-	sync file
+	access allowance commit_state draft content admit holder opener policy writer tether ttl view
+	rescue handle due facts doubt commit fence commit_send closer refresh settle outage temporary
+	owner open create pages sync file
 lock/
 	contender contenders lease lock_lease lock_range scope lock lock_check lock_holders lock_query
 past/

@@ -462,9 +462,9 @@ test_expect_success 'O_RDWR is compare-and-set: somebody else was faster is ESTA
 	mine, theirs = sys.argv[1:]
 	fd = os.open(mine, os.O_RDWR)
 	assert os.read(fd, 10) == b"1\n"
+	os.pwrite(fd, b"9", 0)
 	with open(theirs, "w") as f:
 	    f.write("2\n")
-	os.pwrite(fd, b"9", 0)
 	try:
 	    os.fsync(fd)
 	    raise SystemExit("fsync of a stale value succeeded")
@@ -495,9 +495,9 @@ test_expect_success 'a counter that is incremented by compare-and-set from both 
 	        fd = os.open(path, os.O_RDWR)
 	        value = int(os.read(fd, 20))
 	        time.sleep(0.001)  # lets the others be faster
-	        os.ftruncate(fd, 0)
-	        os.pwrite(fd, b"%d" % (value + 1), 0)
 	        try:
+	            os.ftruncate(fd, 0)
+	            os.pwrite(fd, b"%d" % (value + 1), 0)
 	            os.fsync(fd)
 	            times -= 1
 	        except OSError as error:
@@ -701,9 +701,8 @@ test_expect_success 'a failed commit that close could not tell sticks until fsyn
 	echo one >m1/sticky &&
 	{ exec 4<>m1/sticky; } &&
 	read -r value <&4 &&
-	echo two >m2/sticky &&
-	wait_for 5 'test "$(cat m1/sticky)" = two' &&
 	echo three >&4 &&
+	echo two >m2/sticky &&
 	exec 4>&- &&
 	test_equal two "$(zk get /sticky)" &&
 	test_fails_with 'Stale file handle' sync m1/sticky &&

@@ -51,6 +51,11 @@ bool fresh_kernel_may_have_names(const struct fs *fs)
 	return fresh_now_ms() < fs->fresh.cached_until_ms;
 }
 
+msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms)
+{
+	return then_ms - (fs->options->nocto ? fs->options->timeout_ms : FRESH_PROOF_MS);
+}
+
 /* ---- the barrier ---- */
 
 bool fresh_has_hidden_writes(const struct fs *fs)
@@ -128,6 +133,7 @@ void fresh_init(struct fs *fs)
 {
 	struct fresh *fresh = &fs->fresh;
 
+	fresh->limits = ZK_WRITE_LIMITS_NONE;
 	list_init(&fresh->answers);
 	fresh->timer = mem_alloc(sizeof(*fresh->timer));
 	(void)uv_timer_init(&fs->loop->uv, fresh->timer); /* never fails */

@@ -9,6 +9,9 @@
 
 struct fs;
 
+/* A write relies for so long on an answer whose change the server would not report. */
+enum { FRESH_PROOF_MS = 200 };
+
 /*
  * Once the call that commits a write has returned, no later call on any mount misses it. The
  * protocol is that of src/zk/read_lease.h, and these modules are the mount's part of it:
@@ -21,7 +24,12 @@ struct fs;
  */
 struct fresh {
 	struct zk_read_lease lease;
-	bool has_ended;         /* The session is being closed, which gives the lease back. */
+	bool is_listening; /* The server reports the changes that no event does. */
+	bool has_limits;   /* It has sent a note with them. */
+	struct zk_write_limits limits;
+	msec_t synced_ms;           /* loop time of the last sync for a lease or for the limits */
+	uint64_t synced_connection; /* fs->connection_count at that time */
+	bool has_ended;             /* The session is being closed, which gives the lease back. */
 	bool is_declining;      /* The session will move, so it syncs without asking for a lease. */
 	msec_t cached_until_ms; /* The kernel may have names from a lease until then. */
 	struct list answers;    /* They wait for the barrier, oldest first. */
@@ -45,6 +53,9 @@ msec_t fresh_left_ms(const struct fs *fs);
 msec_t fresh_limit_ms(const struct fs *fs, msec_t cache_ms);
 /* Return whether the kernel may still use names that it has got under a lease. */
 bool fresh_kernel_may_have_names(const struct fs *fs);
+
+/* Return the loop time from which an answer is recent enough for a write that came at then_ms. */
+msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms);
 
 /* ---- the barrier ---- */
 

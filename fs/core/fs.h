@@ -101,6 +101,7 @@ struct fs {
 	struct predecessors predecessors;
 	struct identity identity;
 	struct files *files;           /* open files: fs/file/file.h */
+	struct admission *admission;   /* fs/file/admit.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */
 	struct scopes *scopes;         /* fs/lock/scope.h; NULL until the first exclusive lock */
 	struct change *change;

@@ -363,6 +363,9 @@ void znode_held(struct fs *fs, struct znode *znode);
 /* Whether events will tell of every change of the znode. */
 bool znode_is_covered(const struct fs *fs, const struct znode *znode);
 
+/* Whether notes tell of its changes without events (src/zk/read_lease.h), so it does not age. */
+bool znode_is_reported(const struct fs *fs, const struct znode *znode);
+
 /* Whether what is known may be used: connected, watched, and heard from the server lately. */
 bool znode_is_fresh(const struct fs *fs, const struct znode *znode);
 

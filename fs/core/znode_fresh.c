@@ -3,6 +3,7 @@
 #include "fs/core/root.h"
 #include "fs/core/znode_impl.h"
 #include "src/client/client.h"
+#include "src/zk/path.h"
 
 bool znode_is_covered(const struct fs *fs, const struct znode *znode)
 {
@@ -40,11 +41,18 @@ void znode_note_confirmed(const struct fs *fs, struct znode *znode, msec_t asked
 	znode->confirmed_round = fs->znodes.recent_round;
 }
 
-static bool is_trusted(const struct fs *fs, msec_t checked_ms, unsigned checked_round)
+bool znode_is_reported(const struct fs *fs, const struct znode *znode)
+{
+	return fs->fresh.is_listening && !zk_path_is_system(znode_path(znode));
+}
+
+static bool is_trusted(const struct fs *fs, const struct znode *znode, msec_t checked_ms,
+		       unsigned checked_round)
 {
 	return checked_round == fs->znodes.round &&
-	       loop_now_ms(fs->loop) - checked_ms <=
-		       zk_client_timeout_ms(client_session(fs->client));
+	       (loop_now_ms(fs->loop) - checked_ms <=
+			zk_client_timeout_ms(client_session(fs->client)) ||
+		znode_is_reported(fs, znode));
 }
 
 msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
@@ -58,9 +66,9 @@ msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
 	if (!znode_is_covered(fs, znode))
 		return 0;
 	/* No event tells of a changed ACL, after which other events may fail to come. */
-	if (!is_trusted(fs, znode->checked_ms, znode->checked_round) &&
+	if (!is_trusted(fs, znode, znode->checked_ms, znode->checked_round) &&
 	    !(znode_proof_covers(fs, znode) &&
-	      is_trusted(fs, proof->checked_ms, proof->checked_round)))
+	      is_trusted(fs, znode, proof->checked_ms, proof->checked_round)))
 		return 0;
 	left_ms = timeout_ms / 3 - (now_ms - zk_client_last_heard(session));
 	return left_ms > 0 ? left_ms : 0;

@@ -1,8 +1,8 @@
 /*
  * No event reports a setACL or a child that the session may not read, so an entry of the cache is
- * trusted for one session timeout. A zkfsd can tell the zxid of the last such change
- * (src/zk/unreported.h). If that is news, a second question asks which znodes it concerns
- * (src/zk/changed.h). The answers renew all other entries.
+ * trusted for one session timeout, unless notes report those (znode_is_reported). A zkfsd can tell
+ * the zxid of the last such change (src/zk/unreported.h). If that is news, a second question asks
+ * which znodes it concerns (src/zk/changed.h). The answers renew all other entries.
  *
  * Each proof thus continues the one before, also across a reconnection. Without a complete second
  * answer the chain starts again, and covers only the entries that were read after that change.
@@ -146,8 +146,9 @@ bool znode_proof_compare_ids(struct fs *fs)
 static bool is_aging(const struct fs *fs, msec_t checked_ms, unsigned checked_round)
 {
 	return checked_round != fs->znodes.round ||
-	       loop_now_ms(fs->loop) - checked_ms >
-		       zk_client_timeout_ms(client_session(fs->client)) / 2;
+	       (!fs->fresh.is_listening &&
+		loop_now_ms(fs->loop) - checked_ms >
+			zk_client_timeout_ms(client_session(fs->client)) / 2);
 }
 
 void znode_proof_renew(struct fs *fs, const struct znode *znode)

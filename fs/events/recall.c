@@ -251,6 +251,12 @@ static void take_change(struct fs *fs, struct bytes path, enum zk_changed_kind k
 	invalidate(fs, path);
 }
 
+static void take_limits(struct fs *fs, struct zk_write_limits limits)
+{
+	fs->fresh.has_limits = true;
+	fs->fresh.limits = limits;
+}
+
 void recall_take_note(struct fs *fs, const struct zk_lease_note *note)
 {
 	if (note->kind == ZK_LEASE_RECALL || note->kind == ZK_LEASE_REVOKE)
@@ -259,11 +265,15 @@ void recall_take_note(struct fs *fs, const struct zk_lease_note *note)
 		take_change(fs, note->path, ZK_CHANGED_ACL);
 	else if (note->kind == ZK_LEASE_CHILDREN_CHANGED)
 		take_change(fs, note->path, ZK_CHANGED_CHILDREN);
+	else if (note->kind == ZK_LEASE_LIMITS)
+		take_limits(fs, note->limits);
 }
 
 void recall_disconnected(struct fs *fs)
 {
 	zk_read_lease_drop(&fs->fresh.lease);
+	fs->fresh.has_limits = false;
+	fs->fresh.limits = ZK_WRITE_LIMITS_NONE;
 	fs->recall->is_owed = false;
 }
 

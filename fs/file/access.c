@@ -22,7 +22,9 @@ struct access {
 	int32_t perms; /* allowed */
 	zxid_t czxid;
 	int32_t aversion;
-	msec_t learnt_ms;
+	uint64_t connection;  /* fs->connection_count */
+	int32_t latest_perms; /* The server has allowed these at latest_ms. */
+	msec_t latest_ms;
 };
 
 /* ---- what is known ---- */
@@ -47,50 +49,72 @@ void access_forget_all(struct fs *fs)
 	map_init(&fs->files->access);
 }
 
-static bool is_of(const struct access *access, const struct zk_stat *stat)
-{
-	return stat && access->czxid == stat->czxid && access->aversion == stat->aversion;
-}
-
-static bool is_known(struct fs *fs, struct bytes path, int32_t perm)
+/* Another connection may have other ids. */
+static struct access *find(struct fs *fs, struct bytes path, zxid_t czxid, int32_t aversion)
 {
 	struct map_entry *found = map_find(&fs->files->access, path);
-	struct access *access;
+	struct access *access = found ? map_item(found, struct access, by_path) : NULL;
 
-	if (!found)
-		return false;
-	access = map_item(found, struct access, by_path);
-	if (is_of(access, znode_peek_stat(fs, path)) &&
-	    loop_now_ms(fs->loop) - access->learnt_ms <= fs->options->timeout_ms)
-		return access->perms & perm;
-	forget(&fs->files->access, access);
-	return false;
+	if (access && access->czxid == czxid && access->aversion == aversion &&
+	    access->connection == fs->connection_count)
+		return access;
+	return NULL;
+}
+
+/* Return what is remembered for the ACL that the cache takes for the current one, or NULL. */
+static const struct access *find_cached(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+
+	if (znode->acl.is_known)
+		return find(fs, path, znode->acl.czxid, znode->acl.aversion);
+	return znode->known & ZNODE_STAT ? find(fs, path, znode->stat.czxid, znode->stat.aversion)
+					 : NULL;
+}
+
+static bool has_current_acl(const struct fs *fs, const struct znode *znode, msec_t since_ms)
+{
+	if (znode_is_reported(fs, znode))
+		return znode_is_fresh(fs, znode);
+	return znode_is_recent(fs, znode) && znode->confirmed_ms >= since_ms;
+}
+
+bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when_ms)
+{
+	msec_t since_ms = fresh_proof_since_ms(fs, when_ms);
+	const struct znode *znode = znode_peek(fs, path);
+	const struct access *access = znode ? find_cached(fs, znode) : NULL;
+
+	if (access && (access->latest_perms & perm) && access->latest_ms >= since_ms)
+		return true;
+	return znode && has_current_acl(fs, znode, since_ms) &&
+	       ((protect_perms_of_world(&znode->acl.list) | (access ? access->perms : 0)) & perm);
 }
 
 static void learn(struct fs *fs, struct bytes path, int32_t perms, const struct zk_stat *stat)
 {
 	struct map *entries = &fs->files->access;
-	struct map_entry *found = map_find(entries, path);
-	struct access *access;
+	struct access *access = find(fs, path, stat->czxid, stat->aversion);
 
-	if (found && is_of(map_item(found, struct access, by_path), stat)) {
-		/* learnt_ms stays that of the oldest permission. */
-		map_item(found, struct access, by_path)->perms |= perms;
-		return;
+	if (!access) {
+		struct map_entry *outdated = map_find(entries, path);
+
+		if (outdated)
+			forget(entries, map_item(outdated, struct access, by_path));
+		if (entries->count >= ACCESS_COUNT_MAX)
+			forget(entries, map_item(map_first(entries), struct access, by_path));
+		access = mem_alloc(sizeof(*access));
+		*access = (struct access){
+			.path = bytes_dup(path),
+			.czxid = stat->czxid,
+			.aversion = stat->aversion,
+			.connection = fs->connection_count,
+		};
+		map_insert(entries, &access->by_path, bytes_of_text(access->path));
 	}
-	if (found)
-		forget(entries, map_item(found, struct access, by_path));
-	if (entries->count >= ACCESS_COUNT_MAX)
-		forget(entries, map_item(map_first(entries), struct access, by_path));
-	access = mem_alloc(sizeof(*access));
-	*access = (struct access){
-		.path = bytes_dup(path),
-		.perms = perms,
-		.czxid = stat->czxid,
-		.aversion = stat->aversion,
-		.learnt_ms = loop_now_ms(fs->loop),
-	};
-	map_insert(entries, &access->by_path, bytes_of_text(access->path));
+	access->perms |= perms;
+	access->latest_perms = perms;
+	access->latest_ms = loop_now_ms(fs->loop);
 }
 
 void access_learn(struct fs *fs, struct bytes path, int32_t perms)
@@ -150,7 +174,9 @@ static void on_probed(const struct zk_reply *reply, void *data)
 
 	if (is_late(checking, reply))
 		return;
-	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION)
+	/* The server checks the permission first, then the quota, then the version. */
+	if (reply->outcome == ZK_OUTCOME_REPLIED &&
+	    (reply->code == ZK_BADVERSION || reply->code == ZK_QUOTAEXCEEDED))
 		answer(checking, 0);
 	else
 		answer(checking, reply_errno(reply));
@@ -182,11 +208,11 @@ static void on_create_probed(const struct zk_reply *reply, void *data)
 		return;
 	error = reply_multi_errno(reply, &code, &failed_at);
 	if (reply->outcome == ZK_OUTCOME_REPLIED)
-		error = error && failed_at > 0 ? 0 : EACCES;
+		error = error == EDQUOT || error == ENOSPC || (error && failed_at > 0) ? 0 : EACCES;
 	answer(checking, error);
 }
 
-/* The multi always fails, but it gets to its check only if the create is permitted. */
+/* The multi always fails, but it gets to a limit or its check only if the create is permitted. */
 static void probe_create(struct checking *checking)
 {
 	struct bytes path = bytes_of_text(checking->path);
@@ -205,9 +231,17 @@ static void probe_create(struct checking *checking)
 
 void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls)
 {
-	if (protect_perms_of_world(acls) & ZK_PERM_WRITE)
+	if (identity_perms(fs->options, acls).certain & ZK_PERM_WRITE)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	access_learn(fs, zk_path_parent(path), ZK_PERM_CREATE);
+}
+
+static int32_t perms_of(const struct checking *checking, const struct zk_get_acl_response *response)
+{
+	const struct access *access = find(checking->fs, bytes_of_text(checking->path),
+					   response->stat.czxid, response->stat.aversion);
+
+	return protect_perms_of_world(&response->acls) | (access ? access->perms : 0);
 }
 
 static void on_acl(const struct zk_reply *reply, void *data)
@@ -220,7 +254,7 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		return;
 	error = reply_acl(reply, &response);
 	checking->stat = response.stat;
-	if (!error && (protect_perms_of_world(&response.acls) & checking->perm))
+	if (!error && (perms_of(checking, &response) & checking->perm))
 		answer(checking, 0);
 	else if (error && error != EACCES)
 		answer(checking, error);
@@ -230,7 +264,7 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		probe_create(checking);
 }
 
-static void check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data)
+void access_ask(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data)
 {
 	struct checking *checking;
 	struct zk_request request;
@@ -242,22 +276,10 @@ static void check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn t
 	submit(checking, &request, on_acl);
 }
 
-void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, void *data)
+void access_check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data)
 {
-	if (is_known(fs, path, ZK_PERM_WRITE))
+	if (access_is_known(fs, path, perm, loop_now_ms(fs->loop)))
 		then(data, 0);
 	else
-		check(fs, path, ZK_PERM_WRITE, then, data);
-}
-
-void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data)
-{
-	const struct znode *dir = znode_peek(fs, path);
-
-	if (dir && znode_is_recent(fs, dir) &&
-	    ((protect_perms_of_world(&dir->acl.list) & ZK_PERM_CREATE) ||
-	     is_known(fs, path, ZK_PERM_CREATE)))
-		then(data, 0);
-	else
-		check(fs, path, ZK_PERM_CREATE, then, data);
+		access_ask(fs, path, perm, then, data);
 }

@@ -9,27 +9,29 @@
 
 /*
  * Access: whether this session may write to a znode, or create below it. Shells
- * ignore what close(2) returns, so a refusal must be seen at open(2). No request
+ * ignore what close(2) returns, so a refusal must be seen at open(2) or write(2). No request
  * tells that by itself, and the ACL alone doesn't either: the server may ignore
  * ACLs (skipACL), and decides itself which ids this session has. So:
  *
- *  - what the ACL allows `world:anyone`, and what this session has done lately, is
- *    allowed;
+ *  - what the ACL allows `world:anyone`, and what this session has done, is allowed;
  *  - else the server is asked by a setData with a version that no znode has: it
  *    checks the permission before the version (PrepRequestProcessor). For a create it is
  *    asked by a multi whose second operation fails.
  *
- * Only permission is remembered, never a refusal: for a session timeout, as no
- * event tells of a changed ACL, and while the znode's Stat shows the same czxid
- * and aversion. For a create, that Stat must be recent (znode_is_recent).
+ * Only permission is remembered, never a refusal. It holds while the znode has the same czxid and
+ * aversion. A zkfsd reports their changes; on other servers they must have been read lately.
  */
 enum { ACCESS_COUNT_MAX = 10000 };
 
-/* then gets 0, EACCES, or the errno of another failure. */
-void access_check_write(struct fs *fs, struct bytes path, file_then_fn then, void *data);
-
-/* then gets 0 if children are allowed, or EACCES if the server refuses one for any reason. */
-void access_check_create(struct fs *fs, struct bytes path, file_then_fn then, void *data);
+/* perm is ZK_PERM_WRITE or ZK_PERM_CREATE. The write came at the loop time when_ms. */
+bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when_ms);
+/*
+ * then gets 0, EACCES, or the errno of another failure. A create gets EACCES if the server refuses
+ * a child for any reason other than a limit.
+ */
+void access_ask(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data);
+/* The same, but without a question if the permission is known. */
+void access_check(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data);
 
 /* Build the setData that fails with NOAUTH if this session may not write, else with BADVERSION. */
 void access_build_probe(struct bytes path, struct zk_request *ret_request);

@@ -12,6 +12,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
+#include "fs/file/admit.h"
 #include "fs/file/doubt.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
@@ -503,6 +504,7 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		access_learn_created(fs, path_bytes, &file->birth.acls);
 	else
 		access_learn(fs, path_bytes, ZK_PERM_WRITE);
+	admit_note_stored(fs, path_bytes, handle->commit.value.size, is_create(handle));
 	if (is_create(handle))
 		tether_note_created(fs, path_bytes, created.stat.czxid);
 	if (is_create(handle) && !file->unlinked)

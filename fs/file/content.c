@@ -271,6 +271,17 @@ static enum commit_rule choose_rule(const struct content *content)
 	return compares ? COMMIT_COMPARE : COMMIT_OVER;
 }
 
+size_t content_size_over(const struct content *content, size_t stored_size)
+{
+	return draft_size(&content->draft, draft_size(&content->sending, stored_size));
+}
+
+const struct value *content_compared_base(const struct content *content)
+{
+	return !content->committing && choose_rule(content) == COMMIT_COMPARE ? content->base
+									      : NULL;
+}
+
 void content_commit_begin(struct content *content)
 {
 	ASSERT(!content->committing);

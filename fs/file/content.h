@@ -134,6 +134,11 @@ void content_refuse(struct content *content, int error);
 
 /* ---- committing ---- */
 
+/* The size of the value after all commits, if the server's value has stored_size now. */
+size_t content_size_over(const struct content *content, size_t stored_size);
+/* The version with which the next commit will compare; NULL if none, or not known yet. */
+const struct value *content_compared_base(const struct content *content);
+
 /* Whether nothing is uncommitted, not even a truncation by open(2). */
 bool content_is_clean(const struct content *content);
 

@@ -13,6 +13,7 @@
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
+#include "fs/file/admit.h"
 #include "fs/file/tether.h"
 #include "fs/file/ttl.h"
 #include "src/base/mem.h"
@@ -87,6 +88,7 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 		tether_note_created(fs, path, stat->czxid);
 		predecessors_note_successor(&fs->predecessors, path);
 		ttl_remember(fs, path, &opening->mode, stat->czxid);
+		admit_note_stored(fs, path, 0, true);
 		opening->origin = HANDLE_CREATED;
 	}
 	opening->node =
@@ -292,12 +294,32 @@ static void make_now(struct opening *opening)
 			      opening);
 }
 
+static void on_admitted(void *data, int error)
+{
+	if (error)
+		opening_refuse(data, error);
+	else
+		create_unborn(data);
+}
+
+/* A file may be closed without a write, so the limits must allow an empty one. */
+static void admit_unborn(struct opening *opening)
+{
+	int error = opening->is_data
+			    ? 0
+			    : admit_create(opening->request, opening->path, create_flags(opening),
+					   &opening->birth.acls, on_admitted, opening);
+
+	if (error != EINPROGRESS)
+		on_admitted(opening, error);
+}
+
 static void on_may_create(void *data, int error)
 {
 	struct opening *opening = data;
 
 	if (!error)
-		create_unborn(opening);
+		admit_unborn(opening);
 	else if (error == EACCES && !opening->mode.tethered)
 		make_now(opening); /* a refusal must be seen at open(2) */
 	else
@@ -328,8 +350,8 @@ static void on_tethered_name(void *data, int32_t code, int error, struct znode *
 	struct opening *opening = data;
 
 	if (code == ZK_NONODE)
-		access_check_create(opening->fs, bytes_of_text(opening->dir->path), on_may_create,
-				    opening);
+		access_check(opening->fs, bytes_of_text(opening->dir->path), ZK_PERM_CREATE,
+			     on_may_create, opening);
 	else
 		opening_refuse(opening, code == ZK_OK || code == ZK_NOAUTH ? EEXIST : error);
 }
@@ -353,9 +375,9 @@ void open_missing(struct opening *opening)
 	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
 		make_now(opening);
 	else if (opening->is_data)
-		access_check_write(fs, dir_path, on_may_create, opening);
+		access_check(fs, dir_path, ZK_PERM_WRITE, on_may_create, opening);
 	else
-		access_check_create(fs, dir_path, on_may_create, opening);
+		access_check(fs, dir_path, ZK_PERM_CREATE, on_may_create, opening);
 }
 
 void file_create(struct request *request, struct node *dir, const char *shown_name,

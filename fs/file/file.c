@@ -9,6 +9,7 @@
 #include "fs/core/reply.h"
 #include "fs/core/znode_live.h"
 #include "fs/events/inject.h"
+#include "fs/file/admit.h"
 #include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
@@ -30,9 +31,11 @@ struct operation {
 	int (*edit)(const struct operation *operation); /* for edit_now */
 	size_t offset;
 	size_t size;
-	void *data;          /* WRITE: a copy, owned */
-	uint64_t lock_owner; /* FLUSH */
-	bool attr;           /* the answer is the attributes */
+	struct admit_edit effect; /* of the edit */
+	const void *bytes;        /* WRITE: the caller's, until keep_bytes */
+	void *data;               /* owned */
+	uint64_t lock_owner;      /* FLUSH */
+	bool attr;                /* the answer is the attributes */
 	bool synchronous;
 	bool commits; /* fsync: its own commit goes through the leader, as a sync would */
 };
@@ -213,7 +216,14 @@ static void commit_then(struct operation *operation, enum policy_event event,
 
 /* ---- editing ---- */
 
-/* A refused edit changes no attribute, but EFBIG may have discarded the draft. */
+/* The operation is about to wait. */
+static void keep_bytes(struct operation *operation)
+{
+	if (operation->bytes && !operation->data)
+		operation->bytes = operation->data = mem_dup(operation->bytes, operation->size);
+}
+
+/* A refused edit changes no attribute, but it may have discarded the draft. */
 static void note_edit(struct handle *handle, const struct viewer *caller, int error)
 {
 	if (!error) {
@@ -265,6 +275,7 @@ static void edit_now(struct operation *operation, int error)
 	if (!error)
 		error = -operation->edit(operation);
 	if (error == EAGAIN) {
+		keep_bytes(operation);
 		commit_then(operation, ON_SETTLE, edit_now); /* what was appended goes first */
 		return;
 	}
@@ -274,6 +285,32 @@ static void edit_now(struct operation *operation, int error)
 	} else {
 		answer_committed(operation, error);
 	}
+}
+
+static void on_admitted(void *data, int error)
+{
+	struct operation *operation = data;
+
+	if (error && !operation->request->answered) {
+		content_refuse(&operation->handle->content, error);
+		handle_changed(operation->handle);
+	}
+	edit_now(operation, error);
+}
+
+/* A synchronous edit gets the server's own answer. */
+static void begin_edit(struct operation *operation)
+{
+	struct handle *handle = operation->handle;
+	int error = 0;
+
+	if (!handle->content.synchronous && !operation->synchronous)
+		error = admit_edit(operation->request, handle, operation->effect, on_admitted,
+				   operation);
+	if (error == EINPROGRESS)
+		keep_bytes(operation);
+	else
+		on_admitted(operation, error);
 }
 
 /* ---- WRITE ---- */
@@ -294,7 +331,7 @@ static int write_bytes(struct handle *handle, struct bytes bytes, size_t offset)
 
 static int edit_write(const struct operation *operation)
 {
-	return write_bytes(operation->handle, bytes_of(operation->data, operation->size),
+	return write_bytes(operation->handle, bytes_of(operation->bytes, operation->size),
 			   operation->offset);
 }
 
@@ -305,7 +342,12 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 	(void)znode; /* the server has answered: that is enough */
 	if (code == ZK_OK || code == ZK_NONODE || code == ZK_NOAUTH)
 		error = 0;
-	edit_now(operation, operation->request->fs->lacks_quorum ? EROFS : error);
+	if (operation->request->fs->lacks_quorum)
+		error = EROFS;
+	if (error)
+		answer_committed(operation, error);
+	else
+		begin_edit(operation);
 }
 
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */
@@ -316,43 +358,39 @@ static bool must_wait_for_session(struct handle *handle)
 	return !handle->content.written && !may_be_lost(handle);
 }
 
+static void begin_write(struct operation *operation)
+{
+	struct handle *handle = operation->handle;
+
+	operation->edit = edit_write;
+	operation->effect =
+		handle->content.append
+			? (struct admit_edit){ADMIT_APPEND, operation->size}
+			: (struct admit_edit){ADMIT_EXTEND, operation->offset + operation->size};
+	if (!must_wait_for_session(handle)) {
+		begin_edit(operation);
+		return;
+	}
+	keep_bytes(operation);
+	znode_get_live(handle->file->fs, bytes_of_text(handle->file->node->path), ZNODE_STAT,
+		       on_live, operation);
+}
+
 void file_write(struct request *request, struct fuse_file_info *fi, const void *data, size_t size,
 		off_t offset)
 {
 	struct handle *handle = handle_of(fi);
-	struct fs *fs = request->fs;
-	/* The kernel adds these for a single write, too (RWF_SYNC, RWF_DSYNC). */
-	bool synchronous = handle->content.synchronous || (fi->flags & (O_SYNC | O_DSYNC));
-	struct operation *operation;
-	int error;
+	struct operation *operation = operation_new(request, handle);
 
 	note_owner(handle, fi);
 	/* fcntl(F_SETFL) may have changed it. */
 	handle->content.append = fi->flags & O_APPEND;
-	if (!must_wait_for_session(handle) && !synchronous) {
-		error = check_writable(handle, size);
-		if (!error)
-			error = -write_bytes(handle, bytes_of(data, size), (size_t)offset);
-		if (error != EAGAIN) {
-			note_edit(handle, &request->caller, error);
-			if (error)
-				request_reply_error(request, error);
-			else
-				request_reply_write(request, size);
-			return;
-		}
-	}
-	operation = operation_new(request, handle);
-	operation->edit = edit_write;
 	operation->offset = (size_t)offset;
 	operation->size = size;
-	operation->data = mem_dup(data, size);
-	operation->synchronous = synchronous;
-	if (must_wait_for_session(handle))
-		znode_get_live(fs, bytes_of_text(handle->file->node->path), ZNODE_STAT, on_live,
-			       operation);
-	else
-		edit_now(operation, 0);
+	operation->bytes = data;
+	/* The kernel adds these for a single write, too (RWF_SYNC, RWF_DSYNC). */
+	operation->synchronous = fi->flags & (O_SYNC | O_DSYNC);
+	begin_write(operation);
 }
 
 /* ---- FLUSH, FSYNC, RELEASE ---- */
@@ -587,7 +625,8 @@ void file_fallocate(struct request *request, struct fuse_file_info *fi, int mode
 	operation = operation_new(request, handle_of(fi));
 	operation->edit = edit_extend;
 	operation->offset = (size_t)offset + (size_t)size;
-	edit_now(operation, 0);
+	operation->effect = (struct admit_edit){ADMIT_EXTEND, operation->offset};
+	begin_edit(operation);
 }
 
 /* ---- truncate by path: a handle of its own, committed at once ---- */
@@ -650,7 +689,8 @@ void file_truncate(struct request *request, struct node *node, struct fuse_file_
 		/* truncate(1) must empty a log however busy that is. */
 		operation->synchronous = file_flags_touch(operation->handle->held.flags);
 		operation->offset = (size_t)size;
-		edit_now(operation, 0);
+		operation->effect = (struct admit_edit){ADMIT_TRUNCATE, operation->offset};
+		begin_edit(operation);
 		return;
 	}
 	truncation = mem_alloc(sizeof(*truncation));
@@ -683,13 +723,12 @@ static void run_copy(struct operation *operation, int error)
 		bytes = content_read(&operation->handle->content, operation->offset,
 				     operation->size, &scratch);
 		writing = operation_new(operation->request, out);
-		writing->edit = edit_write;
 		writing->offset = out_offset;
 		writing->size = bytes_size(bytes);
-		writing->data = mem_dup(bytes.data, bytes_size(bytes));
+		writing->bytes = writing->data = mem_dup(bytes.data, bytes_size(bytes));
 		buf_release(&scratch);
 		if (writing->size > 0) {
-			edit_now(writing, 0);
+			begin_write(writing);
 		} else {
 			request_reply_write(writing->request, 0);
 			operation_free(writing);

@@ -9,6 +9,7 @@
 #include "fs/core/checks.h"
 #include "fs/core/credentials.h"
 #include "fs/core/fs.h"
+#include "fs/file/admit.h"
 #include "fs/file/commit_state.h"
 #include "fs/file/content.h"
 #include "fs/file/file.h"
@@ -156,6 +157,7 @@ struct handle {
 
 	/* What it reads and writes: */
 	struct content content;
+	struct admit_proof proof;
 	struct writer writer;
 	struct seen seen;
 	bool owes_value; /* open(2) has truncated or created the file; no bytes are committed yet */

@@ -1,5 +1,7 @@
 fs_libfs_a_SOURCES += \
 	%D%/access.c %D%/access.h \
+	%D%/admit.c %D%/admit.h \
+	%D%/allowance.c %D%/allowance.h \
 	%D%/closer.c %D%/closer.h \
 	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
 	%D%/commit_send.c \

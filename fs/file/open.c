@@ -14,6 +14,7 @@
 #include "fs/core/inval.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
+#include "fs/file/admit.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
@@ -498,9 +499,11 @@ static void on_settled(void *data, int error)
 	if (needs_value)
 		ahead_open(opening->fs, node);
 	opening->join = join_begin(on_opened, opening);
-	if (opening_is_writing(opening)) {
+	if (opening_is_writing(opening) &&
+	    !access_is_known(opening->fs, path, ZK_PERM_WRITE, loop_now_ms(opening->fs->loop))) {
 		join_wait(opening->join);
-		access_check_write(opening->fs, path, join_done, opening->join);
+		access_ask(opening->fs, path, ZK_PERM_WRITE, join_done, opening->join);
+		admit_prepare(opening->fs, path);
 	}
 	join_wait(opening->join);
 	znode_get(opening->fs, path, needs_value ? ZNODE_STAT | ZNODE_DATA : ZNODE_STAT, on_value,

@@ -37,6 +37,7 @@ int readers_note_read(struct bytes data, struct readers_note *ret_note, struct s
 	ret_sids->count = (size_t)count;
 	for (size_t i = 0; i < ret_sids->count; i++)
 		ret_sids->sids[i] = jute_read_long(&reader);
+	ret_note->growth_max = jute_read_int(&reader);
 	return reader.error;
 }
 
@@ -50,4 +51,5 @@ void readers_note_write(struct buf *buf, struct readers_note note, const struct 
 	jute_write_int(buf, (int32_t)count);
 	for (size_t i = 0; i < count; i++)
 		jute_write_long(buf, sids->sids[i]);
+	jute_write_int(buf, note.growth_max);
 }

@@ -1,6 +1,7 @@
 #include "replica/server/barrier.h"
 
 #include "replica/server/action.h"
+#include "replica/server/forecast.h"
 #include "replica/server/holders.h"
 #include "replica/server/sides.h"
 #include "src/base/number.h"
@@ -94,6 +95,7 @@ static void advance(struct server *server)
 	zxid_t confirmed;
 	bool has_progress;
 
+	forecast_review(server);
 	if (wanted != 0 || server->config.readers->is_ending)
 		holders_recall(server, wanted);
 	confirmed = sides_exchange(server, writers_wanted(server), holders_confirmed(server));
@@ -118,8 +120,8 @@ void barrier_review(struct server *server)
 
 void barrier_tick(struct server *server)
 {
-	if (server->readers.sides &&
-	    (sides_review_learners(server) || server->now_ms >= server->readers.review_ms))
+	if (server->readers.sides && (sides_review_learners(server) || forecast_is_due(server) ||
+				      server->now_ms >= server->readers.review_ms))
 		advance(server);
 }
 
@@ -127,7 +129,8 @@ msec_t barrier_next_tick_ms(const struct server *server)
 {
 	if (!server->readers.sides)
 		return INT64_MAX;
-	if (server->readers.is_due || !list_is_empty(&server->readers.released))
+	if (server->readers.is_due || !list_is_empty(&server->readers.released) ||
+	    forecast_is_due(server))
 		return server->now_ms;
 	return server->readers.review_ms;
 }
@@ -198,7 +201,7 @@ void barrier_after_apply(struct server *server, const struct txn *txn)
 	readers->applied_ms = server->now_ms;
 	sides_note_applied(server);
 	note_own_write(server, &txn->header);
-	if (readers->is_due || readers->is_awaited)
+	if (readers->is_due || readers->is_awaited || forecast_is_due(server))
 		advance(server);
 }
 
@@ -231,9 +234,12 @@ bool barrier_take_sync(struct server *server, struct connection *connection,
 		return false;
 	if (bytes_equal_text(path_of_sync(request), ZK_READ_LEASE_PATH) &&
 	    !sides_are_mixed(server)) {
+		forecast_subscribe(server, connection, true);
 		sides_note_request(server, holders_ask(server, connection, request->xid));
 		advance(server);
 	}
+	if (bytes_equal_text(path_of_sync(request), ZK_WRITE_LIMITS_PATH))
+		forecast_subscribe(server, connection, false);
 	if (!is_barrier(request))
 		return false;
 	connection->visibility.sync_count++;

@@ -24,6 +24,7 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	heap_entry_init(&connection->lease.entry);
 	list_init(&connection->holder.link);
 	list_init(&connection->holder.listener);
+	list_init(&connection->holder.subscriber);
 	list_init(&connection->visibility.link);
 	list_init(&connection->queue);
 	list_init(&connection->backlog);
@@ -105,6 +106,7 @@ static void leave_readers(struct server *server, struct connection *connection)
 			msec_max(memory->orphans_until_ms, connection->holder.until_ms);
 	list_remove(&connection->holder.link);
 	list_remove(&connection->holder.listener);
+	list_remove(&connection->holder.subscriber);
 	list_remove(&connection->visibility.link);
 }
 

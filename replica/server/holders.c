@@ -191,7 +191,8 @@ void holders_note_withheld(struct server *server, struct connection *connection,
 	    (type == ZK_EVENT_NODE_CREATED || type == ZK_EVENT_NODE_DELETED) &&
 	    bytes_size(path) > 1)
 		report(server, connection, zxid,
-		       (struct zk_lease_note){ZK_LEASE_CHILDREN_CHANGED, zk_path_parent(path)});
+		       (struct zk_lease_note){.kind = ZK_LEASE_CHILDREN_CHANGED,
+					      .path = zk_path_parent(path)});
 }
 
 static bool is_watching(struct server *server, struct connection *connection, struct bytes path)
@@ -216,7 +217,7 @@ void holders_note_acl(struct server *server, zxid_t zxid, struct bytes path)
 
 		if (is_watching(server, connection, path))
 			report(server, connection, zxid,
-			       (struct zk_lease_note){ZK_LEASE_ACL_CHANGED, path});
+			       (struct zk_lease_note){.kind = ZK_LEASE_ACL_CHANGED, .path = path});
 	}
 }
 

@@ -13,6 +13,7 @@ server_sources = \
 	%D%/commit.c %D%/commit.h \
 	%D%/connection.c %D%/connection.h \
 	%D%/establish.c %D%/establish.h \
+	%D%/forecast.c %D%/forecast.h \
 	%D%/forward.c %D%/forward.h \
 	%D%/hold.c %D%/hold.h \
 	%D%/holders.c %D%/holders.h \

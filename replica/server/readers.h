@@ -4,6 +4,7 @@
 #include "replica/quorum/readers_note.h"
 #include "replica/zab/zab.h"
 #include "src/base/list.h"
+#include "src/zk/write_limits.h"
 
 /*
  * The server's state for read leases (src/zk/read_lease.h). Three modules share it:
@@ -62,8 +63,9 @@ struct lateness {
 
 /* A connection as the holder of a lease. */
 struct holder {
-	struct list link;     /* in readers.holders while it may have a lease */
-	struct list listener; /* in readers.listeners from its first request for one */
+	struct list link;       /* in readers.holders while it may have a lease */
+	struct list listener;   /* in readers.listeners from its first request for one */
+	struct list subscriber; /* in readers.subscribers: see forecast.h */
 	msec_t until_ms;
 	bool is_asking; /* The sync with asked_xid gets the lease. */
 	int64_t asked_xid;
@@ -108,19 +110,22 @@ struct readers_memory {
 };
 
 struct server_readers {
-	struct list holders;   /* struct holder */
-	struct list listeners; /* struct holder */
-	struct list writers;   /* struct writer */
-	struct list released;  /* struct writer: its sync can be answered */
-	struct sides *sides;   /* of the role; NULL if the server has no read leases */
-	session_id_t author;   /* of the transaction that is being applied */
-	msec_t applied_ms;     /* when the last transaction was applied */
-	bool is_lagging;       /* This server applies transactions late (sides.h). */
-	zxid_t confirmed;      /* by all servers */
-	bool is_awaited;       /* A demand is open, and none has been met since awaited_ms. */
+	struct list holders;     /* struct holder */
+	struct list listeners;   /* struct holder */
+	struct list subscribers; /* struct holder */
+	struct list writers;     /* struct writer */
+	struct list released;    /* struct writer: its sync can be answered */
+	struct sides *sides;     /* of the role; NULL if the server has no read leases */
+	session_id_t author;     /* of the transaction that is being applied */
+	msec_t applied_ms;       /* when the last transaction was applied */
+	bool is_lagging;         /* This server applies transactions late (sides.h). */
+	zxid_t confirmed;        /* by all servers */
+	bool is_awaited;         /* A demand is open, and none has been met since awaited_ms. */
 	msec_t awaited_ms;
 	bool is_due; /* barrier_advance has work. */
 	msec_t review_ms;
+	struct readers_limits leader_limits; /* this and the next: see forecast.h */
+	struct zk_write_limits told_limits;
 };
 
 /* ---- lateness ---- */

@@ -76,8 +76,11 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	list_init(&server->intake.writers);
 	list_init(&server->readers.holders);
 	list_init(&server->readers.listeners);
+	list_init(&server->readers.subscribers);
 	list_init(&server->readers.writers);
 	list_init(&server->readers.released);
+	server->readers.told_limits = ZK_WRITE_LIMITS_NONE;
+	server->readers.leader_limits.growth_max = INT32_MAX;
 	heap_init(&server->sheds);
 	heap_init(&server->leases.reviews);
 	server->leases.confirmed = (struct zab_lease){ZAB_NEVER_MS, ZAB_NEVER_MS};

@@ -114,6 +114,15 @@ static void set_mixed(struct sides *sides, struct side *side, bool is_mixed)
 	side->is_mixed = is_mixed;
 }
 
+void sides_set_limits(struct server *server, struct readers_limits limits)
+{
+	struct readers_limits *known = &server->readers.leader_limits;
+
+	server->readers.sides->version += known->growth_max != limits.growth_max ||
+					  known->enforces_quotas != limits.enforces_quotas;
+	*known = limits;
+}
+
 static bool is_mixed_beside(const struct sides *sides, const struct side *excepted)
 {
 	sides_for_each (sides, side)
@@ -417,6 +426,8 @@ static void take_from_leader(struct server *server, struct readers_note note,
 	if (note.kind == READERS_STATE) {
 		set_confirmed(sides, sides->leader, note.zxid);
 		set_mixed(sides, sides->leader, note.flags & READERS_MIXED);
+		sides_set_limits(server, (struct readers_limits){note.growth_max,
+								 note.flags & READERS_QUOTAS});
 		sides->listed = *sids;
 		sides->is_leader_blind = note.flags & READERS_BLIND;
 		server->config.readers->is_informed = true;
@@ -527,6 +538,9 @@ static void send_state(struct server *server, struct side *side, zxid_t confirme
 	const struct sid_set *sids = NULL;
 	struct sid_set holders;
 
+	note.growth_max = server->readers.leader_limits.growth_max;
+	if (server->readers.leader_limits.enforces_quotas)
+		note.flags |= READERS_QUOTAS;
 	if (is_mixed_beside(sides, side))
 		note.flags |= READERS_MIXED;
 	if (side == sides->leader && side->told_version == 0) {

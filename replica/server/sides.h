@@ -51,6 +51,9 @@ void sides_note_applied(struct server *server);
 /* Return whether a learner has come or gone that does not know read leases. */
 bool sides_review_learners(struct server *server);
 
+/* Remember the limits of the leader, and pass them on if they are new. */
+void sides_set_limits(struct server *server, struct readers_limits limits);
+
 bool sides_are_mixed(const struct server *server);
 /* Forget the leases that have ended. Return when the next ones end, or INT64_MAX. */
 msec_t sides_expire(struct server *server);

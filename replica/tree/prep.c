@@ -12,6 +12,7 @@
 #include "src/zk/counter.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
+#include "src/zk/write_limits.h"
 
 void prep_init(struct prep *prep, const struct prep_config *config, struct tree *tree,
 	       struct session_tracker *tracker)
@@ -60,6 +61,11 @@ static int64_t expected_footprint(const struct prep *prep)
 static bool has_memory(const struct prep *prep, enum growth_kind kind, int64_t size)
 {
 	return expected_footprint(prep) + size <= growth_limit(&prep->config.capacity, kind);
+}
+
+int64_t prep_free_size(const struct prep *prep)
+{
+	return growth_limit(&prep->config.capacity, GROWTH_BULK) - expected_footprint(prep);
 }
 
 /* The end of a refused client's session frees only what the next client's session takes. */
@@ -362,19 +368,27 @@ static void take_back(struct prep *prep, int32_t count)
 		prep_append_part(prep, &undone);
 }
 
-/* The multi has count operations, and fails at the first that has enlarged the tree. */
-static void check_memory_of_multi(struct prep *prep, const struct prep_request *request,
-				  int32_t count, int32_t growing_at)
+/* The multi has count operations so far, and fails at the first that has enlarged the tree. */
+static enum zk_code check_memory_of_multi(struct prep *prep, const struct prep_request *request,
+					  int32_t count, int32_t growing_at)
 {
-	struct txn_record record = error_record(check_memory(prep, request));
+	enum zk_code code = check_memory(prep, request);
+	struct txn_record record = error_record(code);
 
-	if (record.error.err == ZK_OK)
-		return;
+	if (code == ZK_OK)
+		return ZK_OK;
 	take_back(prep, growing_at);
 	for (int32_t at = growing_at; at < count; at++) {
 		prep_append_part(prep, &record);
 		record = error_record(ZK_RUNTIMEINCONSISTENCY);
 	}
+	return code;
+}
+
+static bool ends_dry_run(const struct request *operation)
+{
+	return operation->opcode == ZK_OP_CHECK &&
+	       operation->path_version.version == ZK_VERSION_DRY_RUN;
 }
 
 /*
@@ -401,6 +415,8 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 		if (failure == ZK_OK && prep->checked_size > AUTH_CHECKED_SIZE_MAX)
 			return prep_refuse_at(prep, PREP_LIMIT_ACL_CHECKS, BYTES_NULL,
 					      ZK_BADARGUMENTS);
+		if (failure == ZK_OK && ends_dry_run(&operation))
+			failure = check_memory_of_multi(prep, request, count, growing_at);
 		if (failure != ZK_OK) {
 			record = error_record(ZK_RUNTIMEINCONSISTENCY);
 		} else {
@@ -422,7 +438,7 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 		count++;
 	}
 	if (failure == ZK_OK && !prep->parts.error)
-		check_memory_of_multi(prep, request, count, growing_at);
+		(void)check_memory_of_multi(prep, request, count, growing_at); /* a part has it */
 	return end_parts(prep, ret_record);
 }
 

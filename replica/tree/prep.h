@@ -145,6 +145,8 @@ void prep_refuse(struct prep *prep, const struct prep_request *request, enum zk_
 /* Return what a client that connects now could not write. */
 struct growth_refusal prep_get_refusal(const struct prep *prep);
 bool prep_has_memory_for_session(const struct prep *prep);
+/* Return by how much any write may still enlarge the footprint. It can be negative. */
+int64_t prep_free_size(const struct prep *prep);
 /* Track the session from now_ms on and propose it. */
 void prep_create_session(struct prep *prep, session_id_t session_id, int32_t timeout_ms,
 			 zxid_t zxid, msec_t now_ms, msec_t time_ms, struct buf *ret_txn);

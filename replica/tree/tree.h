@@ -210,6 +210,9 @@ struct tree_quota {
 /* The one that path is counted in. False: none. */
 bool tree_find_quota(struct tree *tree, struct bytes path, struct tree_quota *ret_quota);
 
+/* Return a number that changes with the limits of any quota, or 0 if there is no quota. */
+int32_t tree_quota_serial(const struct tree *tree);
+
 /*
  * Count all anew, as Apache's servers do behind the last row of a load: who wrote it may have kept
  * no count, or another. What that changes is a change.

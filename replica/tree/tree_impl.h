@@ -20,6 +20,7 @@ struct tree {
 	struct list *next_with_ttl;       /* with_ttl itself: the end */
 	struct tree_ttl_counts ttl_counts;
 	struct map quotas; /* by the path that each is for */
+	uint32_t quota_change_count;
 	struct list walks; /* struct subtree_walk */
 	struct changes changes;
 	struct tree_observer *observer;

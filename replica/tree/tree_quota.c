@@ -48,6 +48,7 @@ void tree_quota_linked(struct tree *tree, struct bytes path)
 
 	if (bytes_is_null(quota))
 		return;
+	tree->quota_change_count++;
 	entry = mem_alloc(sizeof(*entry) + bytes_size(quota));
 	memcpy(entry->path, quota.data, bytes_size(quota));
 	map_insert(&tree->quotas, &entry->entry, bytes_of(entry->path, bytes_size(quota)));
@@ -62,8 +63,14 @@ void tree_quota_unlinked(struct tree *tree, struct bytes path)
 		return;
 	entry = map_find(&tree->quotas, quota);
 	ASSERT(entry);
+	tree->quota_change_count++;
 	map_remove(&tree->quotas, entry);
 	free(map_item(entry, struct quota_entry, entry));
+}
+
+int32_t tree_quota_serial(const struct tree *tree)
+{
+	return tree->quotas.count > 0 ? (int32_t)(tree->quota_change_count % INT32_MAX) + 1 : 0;
 }
 
 /* ---- finding ---- */
@@ -158,6 +165,7 @@ void tree_quota_count(struct tree *tree, struct bytes path, int64_t count, int64
 	struct znode *stats =
 		bytes_is_null(quota) ? NULL : find_below(tree, quota, TREE_QUOTA_STATS);
 
+	tree->quota_change_count += !bytes_is_null(limited_by(path));
 	buf_reset(&tree->quota_text);
 	if (stats && quota_add(znode_data(stats), count, bytes, &tree->quota_text))
 		write_stats(tree, stats);

@@ -47,6 +47,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/unreported.h \
 	%D%/version.c %D%/version.h \
 	%D%/when.c %D%/when.h \
+	%D%/write_limits.h \
 	%D%/zxid.h
 
 # Only version.o depends on the commit. make looks the commit up each time, and changes revision.h

@@ -14,12 +14,17 @@ void zk_lease_note_read(struct jute_reader *reader, struct zk_lease_note *ret_no
 {
 	ret_note->kind = jute_read_int(reader);
 	ret_note->path = jute_read_ustring(reader);
+	ret_note->limits = ZK_WRITE_LIMITS_NONE;
+	if (ret_note->kind == ZK_LEASE_LIMITS)
+		zk_write_limits_read(reader, &ret_note->limits);
 }
 
 void zk_lease_note_write(struct buf *buf, const struct zk_lease_note *note)
 {
 	jute_write_int(buf, note->kind);
 	jute_write_ustring(buf, note->path);
+	if (note->kind == ZK_LEASE_LIMITS)
+		zk_write_limits_write(buf, note->limits);
 }
 
 void zk_lease_grant_write(struct buf *buf, enum zk_lease_grant grant)

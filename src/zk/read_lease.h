@@ -6,6 +6,7 @@
 #include "src/base/buf.h"
 #include "src/base/msec.h"
 #include "src/zk/jute.h"
+#include "src/zk/write_limits.h"
 #include "src/zk/zxid.h"
 
 /*
@@ -59,11 +60,13 @@ enum zk_lease_note_kind {
 	 */
 	ZK_LEASE_ACL_CHANGED,
 	ZK_LEASE_CHILDREN_CHANGED,
+	ZK_LEASE_LIMITS, /* New limits follow the path: see write_limits.h. */
 };
 
 struct zk_lease_note {
 	int32_t kind;
 	struct bytes path; /* null if the kind has none */
+	struct zk_write_limits limits;
 };
 
 void zk_lease_note_read(struct jute_reader *reader, struct zk_lease_note *ret_note);

@@ -289,8 +289,8 @@ static void append_body(struct session *s, uint8_t kind, struct buf *frame)
 	} else if (kind == 'K') {
 		append_offer(s, frame);
 	} else if (kind == 'L') {
-		zk_lease_note_write(frame,
-				    &(struct zk_lease_note){next_byte(s) % 8, response.data});
+		zk_lease_note_write(frame, &(struct zk_lease_note){.kind = next_byte(s) % 8,
+								   .path = response.data});
 	} else if (kind == 'M') {
 		append_results(s, frame);
 	} else if (kind == 'V') {

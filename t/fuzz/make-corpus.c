@@ -469,6 +469,7 @@ static void add_readers(uint8_t role)
 		append_lease_request(&events, 3 * kind + 1, ZK_OP_GET_DATA, ZK_VISIBLE_PATH);
 		append_lease_request(&events, ZK_XID_LEASE_NOTE, ZK_OP_PING, NULL);
 		append_lease_request(&events, 3 * kind + 2, ZK_OP_SYNC, ZK_BARRIER_PATH);
+		append_lease_request(&events, 100 + kind, ZK_OP_SYNC, ZK_WRITE_LIMITS_PATH);
 		buf_append(&events, wait, sizeof(wait));
 	}
 	add("replica", 9000 + role, nothing, buf_bytes(&events));

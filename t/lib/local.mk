@@ -61,6 +61,7 @@ EXTRA_DIST += \
 	%D%/recipes.py %D%/recipes.sh \
 	%D%/reconfig.sh \
 	%D%/old-peer.sh \
+	%D%/refusals.py \
 	%D%/releases.sh \
 	%D%/replacing.py \
 	%D%/restore.sh \

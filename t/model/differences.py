@@ -18,7 +18,7 @@ DIFFERENCES = {
     "size of a version": "stat and fstat by that process report the size of that version",
     "size in the kernel": "through a second descriptor also stops at that size",
     "owner in the kernel": "The kernel learns a new owner only from",
-    "compare-and-set": "The commit fails with ESTALE if the file has changed since it was read.",
+    "compare-and-set": "It fails with ESTALE if the file has changed since it was read.",
     "converted lock": "A lock that is converted without a release keeps the expected version.",
     "removed file": "Another client has changed the open file since it was read, or has removed "
                     "it.",

@@ -193,13 +193,17 @@ def errors_after(fate):
     return ["ESTALE"]
 
 
+def is_read_outdated(world, held):
+    return held.read_zxid and held.path and held.read_zxid != zxid_of(world, held)
+
+
 def commit(world, held, change, perform):
     """perform() commits the change on the mount. A descriptor is closed after a failed commit."""
     if held.fate:
         expect_among(perform(), errors_after(held.fate) + ["EIO"] * bool(held.lock),
                      f"a write fails if its file or lock is {held.fate}")
         return discard(world, held)
-    is_outdated = held.read_zxid and held.path and held.read_zxid != zxid_of(world, held)
+    is_outdated = is_read_outdated(world, held)
     result = perform()
     # A rename by its own mount gives the file a new zxid, so only the value can tell.
     is_same = is_outdated and held.was_renamed and held.read_value == world.tree[held.path].value

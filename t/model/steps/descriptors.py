@@ -110,7 +110,12 @@ def draft(world, key, value):
     held = find(world, key, can_draft)
     require(not world.tree[held.path].mode & 0o6000)    # a write clears these bits at once
     if prepared(world, held) and allow("uncommitted"):
-        held.user.actor.must("pwrite", held.slot, value, 0)
+        result = held.user.actor.call("pwrite", held.slot, value, 0)
+        if result == "ESTALE" and lockstep.is_read_outdated(world, held):
+            allow("compare-and-set")
+            lockstep.discard(world, held)
+            return
+        expect(not isinstance(result, str), "pwrite succeeds", f"got {result}")
         held.draft = ("pwrite", value, 0)
 
 

@@ -172,6 +172,20 @@ bool znode_is_recent(const struct fs *fs, const struct znode *znode)
 	return false;
 }
 
+bool znode_is_reported(const struct fs *fs, const struct znode *znode)
+{
+	return false;
+}
+
+msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms)
+{
+	return then_ms;
+}
+
+void admit_note_stored(struct fs *fs, struct bytes path, size_t size, bool is_new)
+{
+}
+
 void listing_refresh(struct fs *fs, struct bytes path)
 {
 }

@@ -7,6 +7,11 @@ msec_t fresh_limit_ms(const struct fs *fs, msec_t cache_ms)
 	return cache_ms;
 }
 
+msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms)
+{
+	return then_ms;
+}
+
 void recall_note_deleted(struct fs *fs, const struct node *node)
 {
 }

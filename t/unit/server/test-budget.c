@@ -2,8 +2,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "replica/server/readers.h"
 #include "replica/tree/growth.h"
 #include "src/base/prng.h"
+#include "src/zk/client_request.h"
+#include "src/zk/opcode.h"
+#include "src/zk/read_lease.h"
 #include "t/unit/server/server-fixture.h"
 
 #define MIB (INT64_C(1) << 20)
@@ -193,6 +197,149 @@ static void an_overfull_tree_gets_one_reserve_for_locks(void **state)
 	assert_int_equal(fill(driver, 2, 0, ZK_EPHEMERAL_SEQUENTIAL), 0);
 }
 
+/* ---- the forecast ---- */
+
+static void send_request(struct fake_driver *driver, connection_id_t id, struct zk_request *request)
+{
+	struct bytes body = zk_request_body(request);
+	struct buf record = fake_record();
+
+	buf_append(&record, body.data, bytes_size(body));
+	fake_request(driver, id, request->opcode, &record);
+	buf_release(&record);
+	zk_request_release(request);
+}
+
+static void expect_dry_run(struct fake_driver *driver, size_t size, int32_t code, size_t at)
+{
+	struct zk_request request;
+	struct jute_reader reader;
+	struct fake_reply reply;
+	size_t failed_at = SIZE_MAX;
+
+	zk_request_multi_begin(&request);
+	zk_request_multi_set_data(&request, bytes_of_text("/n0000000000"),
+				  bytes_of_text(value(size)), -1);
+	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN);
+	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN + 1);
+	zk_request_multi_end(&request);
+	send_request(driver, 1, &request);
+	assert_true(fake_take_reply(driver, 1, &reply));
+	jute_reader_init(&reader, reply.body.data, bytes_size(reply.body), bytes_size(reply.body));
+	assert_int_equal(zk_multi_reply_error(reader, &failed_at), code);
+	assert_int_equal(failed_at, at);
+}
+
+static void a_dry_run_fails_at_a_write_that_does_not_fit(void **state)
+{
+	struct fake_driver *driver = *state;
+	int64_t before;
+
+	(void)fake_connect(driver, 1);
+	set_capacity(driver, CAPACITY / 16);
+	assert_true(fill(driver, 1, 5000, ZK_PERSISTENT_SEQUENTIAL) > 0);
+	before = footprint(driver);
+	expect_dry_run(driver, 20000, ZK_SYSTEMERROR, 0);
+	expect_dry_run(driver, 10, ZK_BADVERSION, 1);
+	assert_int_equal(footprint(driver), before);
+}
+
+static bool has_no_plain_learner(const void *data)
+{
+	return false;
+}
+
+/* Return how many notes the subscriber has got, and the limits of the last. */
+static int take_limits(struct fake_driver *driver, struct zk_write_limits *ret_limits)
+{
+	struct fake_reply reply;
+	int count = 0;
+
+	while (fake_take_reply(driver, 2, &reply)) {
+		struct jute_reader reader;
+		struct zk_lease_note note;
+
+		if (reply.header.xid != ZK_XID_LEASE_NOTE)
+			continue;
+		jute_reader_init(&reader, reply.body.data, bytes_size(reply.body),
+				 bytes_size(reply.body));
+		zk_lease_note_read(&reader, &note);
+		assert_int_equal(reader.error, 0);
+		assert_int_equal(note.kind, ZK_LEASE_LIMITS);
+		*ret_limits = note.limits;
+		count++;
+	}
+	return count;
+}
+
+static struct fake_driver *start_with_subscriber(void **state, bool enforces_quotas)
+{
+	static struct readers_memory memory;
+	struct zk_write_limits limits = {0};
+	struct server_config config;
+	struct zk_request request;
+
+	memory = (struct readers_memory){.has_plain_learner = has_no_plain_learner};
+	server_config_init(&config);
+	config.readers = &memory;
+	config.enforce_quota = enforces_quotas;
+	server_start_anew(state, &config);
+	(void)fake_connect(*state, 1);
+	(void)fake_connect(*state, 2);
+	zk_request_sync(&request, bytes_of_text(ZK_WRITE_LIMITS_PATH));
+	send_request(*state, 2, &request);
+	assert_int_equal(take_limits(*state, &limits), 1);
+	assert_true(zk_write_limits_equal(limits, ZK_WRITE_LIMITS_NONE));
+	return *state;
+}
+
+static void few_notes_keep_the_promise_of_memory_covered(void **state)
+{
+	struct fake_driver *driver = start_with_subscriber(state, false);
+	struct zk_write_limits limits = ZK_WRITE_LIMITS_NONE;
+	int note_count = 0;
+	int32_t code;
+
+	set_capacity(driver, CAPACITY);
+	fake_advance(driver, 1);
+	do {
+		note_count += take_limits(driver, &limits);
+		assert_true(limits.growth_max == 0 ||
+			    footprint(driver) + limits.growth_max <= CAPACITY);
+		fake_create(driver, 1, "/n", value(2000), ZK_PERSISTENT_SEQUENTIAL);
+		code = fake_take_code(driver, 1);
+	} while (code == ZK_OK);
+	assert_in_range(note_count + take_limits(driver, &limits), 5, 15);
+	set_capacity(driver, 64 * MIB);
+	fake_advance(driver, 1);
+	assert_int_equal(take_limits(driver, &limits), 1);
+	assert_int_equal(limits.growth_max, INT32_MAX);
+}
+
+static void each_change_of_an_enforced_quota_is_news(void **state)
+{
+	const char *path = "/zookeeper/quota/app/zookeeper_limits";
+
+	for (int enforces = 0; enforces <= 1; enforces++) {
+		struct fake_driver *driver = start_with_subscriber(state, enforces);
+		struct zk_write_limits limits = ZK_WRITE_LIMITS_NONE;
+
+		fake_create(driver, 1, "/zookeeper/quota/app", "", 0);
+		fake_create(driver, 1, path, "count=5,bytes=-1", 0);
+		assert_int_equal(take_limits(driver, &limits), enforces);
+		assert_int_equal(limits.quota_serial != 0, enforces);
+		fake_create(driver, 1, "/app", "value", 0);
+		assert_int_equal(take_limits(driver, &limits), 0);
+		fake_set_data(driver, 1, path, "count=6,bytes=-1", -1);
+		assert_int_equal(take_limits(driver, &limits), enforces);
+		fake_delete(driver, 1, path, -1);
+		assert_int_equal(take_limits(driver, &limits), enforces);
+		assert_int_equal(limits.quota_serial, 0);
+	}
+}
+
+/* ---- random writes ---- */
+
 static void random_writes_stay_within_the_capacity(void **state)
 {
 	struct fake_driver *driver = *state;
@@ -238,6 +385,9 @@ int main(void)
 		TEST(each_kind_of_growth_leaves_memory_for_the_next),
 		TEST(proposed_growth_counts_before_it_is_applied),
 		TEST(an_overfull_tree_gets_one_reserve_for_locks),
+		TEST(a_dry_run_fails_at_a_write_that_does_not_fit),
+		TEST(few_notes_keep_the_promise_of_memory_covered),
+		TEST(each_change_of_an_enforced_quota_is_news),
 		TEST(random_writes_stay_within_the_capacity),
 	};
 
