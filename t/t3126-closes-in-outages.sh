@@ -130,6 +130,39 @@ test_expect_success 'a file that stays open through the expiry is stored only if
 	EOF
 EOT
 
+test_expect_success 'a command that fails because of the outage does not empty its file' - <<\EOT
+	outage <<-\EOF
+	source, copy, echoed, reopened = File(zk), File(zk), File(zk), File(zk)
+	scripts = [start(f'{{ PAUSE; cat {source.path}; }} >"$0" 2>/dev/null', copy.path),
+	           start('{ PAUSE; echo new; } >"$0" 2>/dev/null', echoed.path)]
+	lasting = start('{ PAUSE; echo new; PAUSE; } >"$0" 2>/dev/null', reopened.path)
+	with Outage() as outage:
+	    until(lambda: status("state") != "CONNECTED")
+	    for script in scripts + [lasting]:
+	        script.resume()
+	    expect([1, 1], [script.end() for script in scripts])
+	    lasting.await_pause()
+	lasting.end()
+	expect([("old\n", 0)] * 3, [file.settled() for file in (copy, echoed, reopened)])
+	EOF
+EOT
+
+test_expect_success 'a mount that gives up after the expiry lets its closes return' - <<\EOT
+	mount_for_now m2 timeout=4,onexpire=fail "$(cat p1/addr)" &&
+	outage <<-\EOF
+	file, other = File(zk), File(zk)
+	sync("m2")
+	script, checked = start(UNSEEN[0], file.elsewhere), start(BY_CLOSE, other.elsewhere)
+	with Outage() as outage:
+	    until(lambda: "state CONNECTED" not in open("m2/.zkfs/status").read())
+	    script.resume()
+	    outlast_timeout(checked)
+	    outage.await_expiry()
+	script.process.wait(20)
+	expect(("old\n", 0), file.stored())
+	EOF
+EOT
+
 test_expect_success 'a killed writer does not wait, and a stopping mount saves what waits' - <<\EOT
 	outage <<-\EOF &&
 	killed, waiting, other = File(zk, ""), File(zk), File(zk)
@@ -152,6 +185,18 @@ test_expect_success 'a killed writer does not wait, and a stopping mount saves w
 EOT
 
 test "$TEST_SERVER" = zkfsd || test_done
+
+test_expect_success 'a write that has timed out does not empty the file after a restart of the server' - <<\EOT
+	echo old >m1/kept &&
+	test_when_finished 'exec 7>&-' &&
+	{ exec 7>m1/kept; } &&
+	stop_server && ! echo new >&7 &&
+	start_server &&
+	wait_for 30 'test CONNECTED = "$(status_of m1 state)"' &&
+	{ exec 7>&-; } && sync m1 &&
+	test_equal old "$(zk get /kept)" &&
+	test_grep '/kept: unfinished changes are discarded' m1.log
+EOT
 
 test_expect_success 'the history tells whether a file was created in a directory that has changed' - <<\EOT
 	outage <<-\EOF &&

@@ -70,6 +70,13 @@ test_expect_success NOBODY 'a draft belongs to its writer, and nobody else sees 
 	! as_nobody ls "$drafts"
 EOT
 
+test_expect_success NOBODY 'a draft does not reveal a value that its writer may not read' - <<\EOT
+	echo secret >m/blind && chmod 622 m/blind &&
+	! as_nobody perl -e 'sysopen F, "m/blind", 1; syswrite F, "x"; truncate F, 2e6 or die' &&
+	file=$(saved_as m /blind) &&
+	test_equal x "$(tr -d '\0' <"$file")"
+EOT
+
 test_expect_success 'conflicts and refused writes have a directory of their own' - <<\EOT
 	echo 1 >m/counter &&
 	zk run <<-\EOF &&

@@ -318,6 +318,38 @@ test_expect_success 'a draft outlives the release of its lock, but not the loss'
 	EOF
 EOT
 
+test_expect_success 'a draft that is closed after its lock fails if the release finds that lock broken' - <<\EOT
+	dash -c 'flock m/lock echo held >m/data' && test_equal held "$(zk get /data)" &&
+	zk run <<-\EOF
+	from holder import *
+	from pathlib import Path
+	file = open("m/data", "wb", 0)
+	with locked("lock"):
+	    file.write(b"unheard")
+	    Path("armed").write_text("/lock /lock")
+	try:
+	    file.close()
+	    raise AssertionError("the draft was stored")
+	except OSError as error:
+	    assert error.errno == errno.EIO, error
+	assert not Path("armed").exists() and zk.get("/data")[0] == b"held\n"
+	EOF
+EOT
+
+test_expect_success 'other opens of a lost lock file are not taken for its descriptor' - <<\EOT
+	rm -f go lost orphaned && test_when_finished 'touch go' && : >m/data &&
+	{ ( flock 9 && : >&9 && lose /lock && touch lost && wait_for 30 'test -e go' ) 9>>m/lock & } &&
+	wait_for 20 'test -e lost' &&
+	bash -c 'echo started; echo duplicate >>m/data' >>m/lock 2>&1 &&
+	(
+		flock -n 9 || exit
+		( wait_for 20 'test -e orphaned' && echo daemon >>m/data; touch finished ) &
+	) 9>>m/lock &&
+	touch orphaned && wait_for 20 'test -e finished' &&
+	touch go && wait $! &&
+	test_equal 'duplicate daemon' "$(echo $(zk get /data))"
+EOT
+
 test_expect_success 'a log that is shared with a former holder keeps the lines of the others' - <<\EOT
 	: >m/log &&
 	{

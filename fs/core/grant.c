@@ -13,6 +13,12 @@ struct grant *grant_new(struct bytes znode)
 	return grant;
 }
 
+struct grant *grant_hold(struct grant *grant)
+{
+	grant->use_count++;
+	return grant;
+}
+
 void grant_drop(struct grant *grant)
 {
 	ASSERT(grant->use_count > 0);
@@ -33,8 +39,7 @@ void grants_release(struct grants *grants)
 void grants_add(struct grants *grants, struct grant *grant)
 {
 	grants->items = mem_realloc(grants->items, (grants->count + 1) * sizeof(struct grant *));
-	grants->items[grants->count++] = grant;
-	grant->use_count++;
+	grants->items[grants->count++] = grant_hold(grant);
 }
 
 static void add_unmarked(struct grants *grants, const struct grants *more)

@@ -12,9 +12,10 @@
  */
 enum grant_state {
 	GRANT_HELD,
-	GRANT_REMOVING, /* its holder is deleting the znode, so a check would fail */
-	GRANT_RELEASED, /* final: nothing depends on it any more */
-	GRANT_LOST,     /* final: all that was done under it and is not stored yet fails */
+	GRANT_REMOVING,  /* its holder is deleting the znode, so a check would fail */
+	GRANT_RELEASING, /* the delete of its znode will tell whether it was still held */
+	GRANT_RELEASED,  /* final: nothing depends on it any more */
+	GRANT_LOST,      /* final: all that was done under it and is not stored yet fails */
 };
 
 struct grant {
@@ -25,6 +26,7 @@ struct grant {
 };
 
 struct grant *grant_new(struct bytes znode);
+struct grant *grant_hold(struct grant *grant);
 void grant_drop(struct grant *grant);
 
 /* A set of grants, which it holds. Zero is the empty set. */

@@ -114,13 +114,15 @@ static void wake(struct list *list, int error)
 	}
 }
 
-/* An ephemeral znode belongs to its session. */
 bool commit_may_be_patient(const struct handle *handle)
 {
 	const struct file *file = handle->file;
+	bool is_empty = (facts_of_handle(handle) & (EMPTY | EDITED)) == EMPTY;
 
-	if (file->fs->closing)
+	/* A command that has written nothing in an outage has probably failed because of that. */
+	if (file->fs->closing || (is_empty && !file->fs->session_live))
 		return false;
+	/* An ephemeral znode belongs to its session. */
 	return file->unborn ? !zk_create_is_ephemeral(file->create_flags)
 			    : file->node->stat.ephemeral_owner == 0;
 }
@@ -137,12 +139,12 @@ void commit_note_contact(struct handle *handle)
 
 static void take_turn(struct handle *handle)
 {
-	commit_enter(&handle->commit, COMMIT_QUEUED);
 	handle->commit.begun_ms = loop_now_ms(handle->file->fs->loop);
 	handle->commit.is_patient = (handle->commit.wants_patience || handle->survives) &&
 				    !handle_is_barred(handle) && commit_may_be_patient(handle);
 	if (!handle->survives)
 		commit_note_contact(handle);
+	commit_enter(&handle->commit, COMMIT_QUEUED);
 	handle->commit.turn = ++handle->file->fs->files->queued_count;
 	list_append(&handle->file->queue, &handle->commit.queued);
 }
@@ -542,7 +544,8 @@ void handle_discard(struct handle *handle)
 	bool is_ending = handle->remembered & NEEDS_FSYNC;
 
 	log_warn("file", "%s: unfinished changes are discarded, because %s", file->node->path,
-		 is_ending ? "the mount is ending" : "a process that had it open was killed");
+		 is_ending ? "the mount is ending"
+			   : "a process that had it open was killed, or could not write");
 	handle_rescue(handle, RESCUE_LOST);
 	handle->discarded = is_ending ? DISCARDED_FOR_END : DISCARDED_FOR_KILL;
 	/* After a kill, the file's next writer must not get the error. */

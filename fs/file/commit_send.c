@@ -106,7 +106,8 @@ static bool end_read(struct handle *handle)
 	bool moved = strcmp(handle->commit.path, file->node->path) != 0;
 
 	free(commit_end_request(&handle->commit));
-	return !file->unlinked && !file->gone && !handle_is_barred(handle) && !moved;
+	return !file->unlinked && !file->gone && !handle_is_barred(handle) && !moved &&
+	       !grants_have(&handle->grants, GRANT_RELEASING);
 }
 
 static void on_birth_prepared(void *data, int error)
@@ -394,6 +395,35 @@ static void refute_last_write(struct handle *handle)
 		     handle);
 }
 
+static void on_releases_answered(const struct zk_reply *reply, void *data)
+{
+	struct handle *handle = data;
+
+	free(commit_end_request(&handle->commit));
+	if (reply->outcome == ZK_OUTCOME_REPLIED || reply->outcome == ZK_OUTCOME_EXPIRED)
+		commit_proceed(handle);
+	else
+		commit_fail_or_retry(handle, reply_errno(reply));
+}
+
+/* A lock may have been lost before its release. A session is answered in order. */
+static void await_releases(struct handle *handle)
+{
+	const char *path = handle->file->node->path;
+	struct zk_request request;
+	uint64_t id;
+	int error;
+
+	zk_request_exists(&request, bytes_of_text(path), false);
+	request.session_bound = true;
+	error = client_submit(handle->file->fs->client, &request, on_releases_answered, handle,
+			      &id);
+	if (error)
+		commit_fail_or_retry(handle, -error);
+	else
+		commit_begin_request(&handle->commit, COMMIT_READING, path);
+}
+
 void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
@@ -404,6 +434,8 @@ void commit_proceed(struct handle *handle)
 		commit_fail(handle, EIO);
 	else if (handle->commit.is_in_doubt)
 		refute_last_write(handle);
+	else if (grants_have(&handle->grants, GRANT_RELEASING))
+		await_releases(handle);
 	else if (file->gone)
 		commit_fail(handle, ESTALE);
 	else if (file->unborn && file->node->kind == NODE_FILE)

@@ -162,13 +162,14 @@ static bool only_appends(const struct draft *draft)
 
 void content_copy_uncommitted(const struct content *content, struct buf *ret_bytes)
 {
-	if (!only_appends(&content->sending) || !only_appends(&content->draft)) {
-		content_copy(content, ret_bytes);
-		return;
-	}
-	buf_reset(ret_bytes);
-	buf_append(ret_bytes, content->sending.tail.data, content->sending.tail.size);
-	buf_append(ret_bytes, content->draft.tail.data, content->draft.tail.size);
+	bool hides_base = (only_appends(&content->sending) && only_appends(&content->draft)) ||
+			  !(content->readable || content->truncating);
+	struct buf sending;
+
+	buf_init(&sending, SIZE_MAX);
+	lay(&content->sending, value_bytes(hides_base ? NULL : content->base), &sending);
+	lay(&content->draft, buf_bytes(&sending), ret_bytes);
+	buf_release(&sending);
 }
 
 bool content_is_number(const struct content *content)
@@ -194,7 +195,7 @@ void content_refuse(struct content *content, int error)
 	if (content->append || content->synchronous)
 		return;
 	if (content->written)
-		content_copy(content, &content->refused);
+		content_copy_uncommitted(content, &content->refused);
 	content_discard_draft(content);
 	content->truncating = false;
 	content->broken = error;

@@ -344,10 +344,13 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 		error = 0;
 	if (operation->request->fs->lacks_quorum)
 		error = EROFS;
-	if (error)
-		answer_committed(operation, error);
-	else
+	if (!error) {
 		begin_edit(operation);
+		return;
+	}
+	/* Unless the program writes again, its close must not empty the file. */
+	operation->handle->remembered |= SUSPECT;
+	answer_committed(operation, error);
 }
 
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */

@@ -281,6 +281,11 @@ static bool is_between(pid_t pid, pid_t after, pid_t last)
 	return after <= last ? pid > after && pid <= last : pid > after || pid <= last;
 }
 
+bool holder_is_younger(const struct holders *holders, const struct held_file *file, pid_t process)
+{
+	return file->last_pid == 0 || is_between(process, file->last_pid, holder_last_pid(holders));
+}
+
 /* A younger process that can't be looked at has ended, or belongs to another user. */
 static bool a_younger_may_hold(const struct holders *holders, struct search *search)
 {

@@ -49,6 +49,9 @@ void holders_release(struct holders *holders);
 /* The process id that was given out last; 0 if that is not known. */
 pid_t holder_last_pid(const struct holders *holders);
 
+/* Whether the process was started after the open, or may have been. */
+bool holder_is_younger(const struct holders *holders, const struct held_file *file, pid_t process);
+
 struct glance {
 	bool holds;           /* a descriptor of the file was found */
 	bool has_descriptors; /* any at all */

@@ -205,7 +205,8 @@ void opening_answer(struct opening *opening, int flags)
 		.ino = opening->ino ? opening->ino : opening->node->ino,
 		.flags = flags,
 	};
-	if (opening_is_writing(opening) || opening->origin == HANDLE_CREATES)
+	/* fs/lock/scope.h must tell the descriptors of a locked file apart. */
+	if (opening_is_writing(opening) || opening->origin == HANDLE_CREATES || opening->fs->scopes)
 		handle->held.last_pid = holder_last_pid(&opening->fs->files->holders);
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);

@@ -90,12 +90,19 @@ void outage_note_unlock(struct fs *fs)
 /* A program whose read has failed may leave its draft incomplete. */
 static bool can_survive(const struct handle *handle)
 {
+	if (handle->file->fs->options->fails_on_expire)
+		return false;
 	if (handle_is_barred(handle) || is_locked(handle) || !commit_may_be_patient(handle))
 		return false;
 	if (handle_is_unfinished(handle) && handle->content.readable)
 		return false;
 	return handle_is_committing(handle) ? handle->commit.is_patient
 					    : handle_is_uncommitted(handle);
+}
+
+static bool retries_in_vain(const struct handle *handle)
+{
+	return handle_is_retrying(handle) && !handle->survives;
 }
 
 void outage_expire(struct fs *fs)
@@ -112,5 +119,6 @@ void outage_expire(struct fs *fs)
 		}
 	}
 	/* The drafts of all other handles fail now, and the files keep the error. */
+	for_each_handle(fs->files, retries_in_vain, commit_give_up);
 	file_commit_finished(fs, false, NULL, NULL);
 }

@@ -54,9 +54,10 @@ enum policy_fact {
 	LOST = 1 << 13,   /* it has lost a lock or its session, and its draft with that */
 
 	/* What the handle remembers of earlier events: */
-	NEEDS_FSYNC = 1 << 14,   /* the stopping mount trusts no close: fs/ending.h */
-	CUT_SHORT = 1 << 15,     /* an author was killed */
-	SUSPECT = 1 << 16,       /* a process that was to write more may have been killed */
+	NEEDS_FSYNC = 1 << 14, /* the stopping mount trusts no close: fs/ending.h */
+	CUT_SHORT = 1 << 15,   /* an author was killed */
+	SUSPECT =
+		1 << 16, /* a process that was to write more may have been killed, or has failed */
 	SUPERSEDED = 1 << 17,    /* the writer has opened the name again with O_TRUNC */
 	MAY_BE_CLOSED = 1 << 18, /* /proc did not tell whether the latest close was the last */
 

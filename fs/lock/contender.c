@@ -44,8 +44,26 @@ static void free_timer(uv_handle_t *timer)
 	free(timer);
 }
 
+static void end_grant(struct contender *contender, enum grant_state state)
+{
+	if (!contender->grant)
+		return;
+	contender->grant->state = state;
+	grant_drop(contender->grant);
+	contender->grant = NULL;
+}
+
+void contender_release_grant(struct contender *contender, struct grant *grant)
+{
+	contender->grant = grant_hold(grant);
+	grant->state = GRANT_RELEASING;
+	if (contender->sharer_count > 0 || contender->is_unlinked)
+		end_grant(contender, GRANT_RELEASED); /* no delete follows */
+}
+
 void contender_free(struct contender *contender)
 {
+	end_grant(contender, GRANT_LOST);
 	abandon_early_list(contender);
 	list_remove(&contender->link);
 	if (contender->grace)
@@ -551,10 +569,14 @@ static void on_deleted(const struct zk_reply *reply, void *data)
 
 	if (!take_answer(contender, reply))
 		return;
+	/* If its reply is lost, the delete may have succeeded, and the next one proves nothing. */
+	if (reply->outcome == ZK_OUTCOME_UNKNOWN || reply->outcome == ZK_OUTCOME_RESOLVED)
+		end_grant(contender, GRANT_RELEASED);
 	if (reply->outcome != ZK_OUTCOME_REPLIED || reply->code == ZK_THROTTLEDOP) {
 		contender_retry_in(contender, RETRY_MS);
 		return;
 	}
+	end_grant(contender, reply->code == ZK_NONODE ? GRANT_LOST : GRANT_RELEASED);
 	if (reply->code != ZK_OK && reply->code != ZK_NONODE)
 		log_error("lock", "%s stays locked until this session ends: deleting %s: %s",
 			  contender->lock, contender->path, strerror(reply_errno(reply)));

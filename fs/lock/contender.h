@@ -7,6 +7,7 @@
 
 struct contender_name;
 struct fs;
+struct grant;
 struct jute_strings;
 struct zk_request;
 
@@ -69,6 +70,8 @@ struct contender *contender_share(struct contender *contender);
 
 /* Release the lock, or withdraw: then doesn't run any more. */
 void contender_end(struct contender *contender);
+/* Call this before contender_end. The grant counts as lost unless the delete finds the znode. */
+void contender_release_grant(struct contender *contender, struct grant *grant);
 
 /* The znode of one that is held. */
 struct bytes contender_path(const struct contender *contender);

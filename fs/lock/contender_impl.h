@@ -2,6 +2,7 @@
 #define FS_CONTENDER_IMPL_H
 
 #include "fs/core/fs.h"
+#include "fs/core/grant.h"
 #include "fs/lock/contender.h"
 #include "src/client/client.h"
 
@@ -44,7 +45,8 @@ struct contender {
 	bool is_unlinking;  /* its holder is deleting it together with the file */
 	bool is_unlinked;   /* that has succeeded */
 	bool is_lost;
-	int failed; /* an errno to tell when the timer runs */
+	struct grant *grant; /* ENDING: held, and GRANT_RELEASING; or NULL */
+	int failed;          /* an errno to tell when the timer runs */
 	char *who;
 	contender_then_fn then; /* NULL once it has run */
 	void *data;

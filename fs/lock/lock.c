@@ -97,7 +97,7 @@ static void end(struct lock *lock)
 	unpark(lock);
 	list_remove(&lock->link);
 	if (lock->scope)
-		scope_end(lock->scope, lock->state == LOCK_RELEASING);
+		scope_end(lock->scope, lock->contender, lock->state == LOCK_RELEASING);
 	update_fence(handle);
 	if (lock->contender)
 		contender_end(lock->contender);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "fs/file/handle.h"
+#include "fs/lock/contender.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -22,7 +23,6 @@ struct scope_holder {
 	int twin_count;  /* at the grant */
 	bool has_closed; /* a descriptor of the lock, since its descriptors were last looked at */
 	bool is_done;    /* it had none left then */
-	struct process_list children; /* those that it had at its latest close */
 };
 
 struct scope {
@@ -73,6 +73,12 @@ static void forget_last_caller(struct scopes *scopes)
 /* ---- descriptors ---- */
 
 /* A twin is another open of the locked file that /proc shows as it shows the lock's. */
+static bool is_twin(const struct scope *scope, const struct handle *other)
+{
+	return other != scope->handle && !other->released &&
+	       holder_confuses(&other->held, &scope->handle->held);
+}
+
 static int count_twins(const struct scope *scope, pid_t opener)
 {
 	int count = 0;
@@ -80,9 +86,7 @@ static int count_twins(const struct scope *scope, pid_t opener)
 	list_for_each (&scope->handle->file->handles, at) {
 		const struct handle *other = list_item(at, struct handle, link);
 
-		count += other != scope->handle && !other->released &&
-			 other->viewer.process == opener &&
-			 holder_confuses(&other->held, &scope->handle->held);
+		count += is_twin(scope, other) && other->viewer.process == opener;
 	}
 	return count;
 }
@@ -162,8 +166,6 @@ static void scope_free(struct scopes *scopes, struct scope *scope)
 	forget_last_caller(scopes);
 	list_remove(&scope->link);
 	grant_drop(scope->grant);
-	for (size_t i = 0; i < scope->holder_count; i++)
-		free(scope->holders[i].children.ids);
 	free(scope->elders.ids);
 	free(scope);
 }
@@ -175,9 +177,12 @@ void scope_set_state(struct scope *scope, enum grant_state state)
 	forget_last_caller(fs_of(scope)->scopes);
 }
 
-void scope_end(struct scope *scope, bool is_given_up)
+void scope_end(struct scope *scope, struct contender *contender, bool is_given_up)
 {
-	scope_set_state(scope, GRANT_RELEASED);
+	if (scope->grant->state == GRANT_HELD)
+		contender_release_grant(contender, scope->grant);
+	else
+		scope_set_state(scope, GRANT_RELEASED);
 	scope->has_lock = false;
 	if (is_given_up || scope->grant->state != GRANT_LOST)
 		scope_free(fs_of(scope)->scopes, scope);
@@ -211,11 +216,8 @@ void scopes_note_close(const struct handle *handle, const struct viewer *caller)
 		scope->may_have_heirs = true;
 		forget_last_caller(scopes);
 		holder = find_holder(scope, viewer_resolve(caller).process);
-		if (!holder)
-			continue;
-		holder->has_closed = true;
-		holder->children.count = 0;
-		process_list_add_children(&holder->children, holder->process);
+		if (holder)
+			holder->has_closed = true;
 	}
 }
 
@@ -283,18 +285,32 @@ static struct remembered_process remember(const struct fs *fs, pid_t id)
 	return (struct remembered_process){id, loop_now_ms(fs->loop) + MEMORY_MS};
 }
 
-/*
- * Whether the descriptor may come from another open by an ancestor, such as one that waits for the
- * lock. A holder that opens the file again does not pass that on to the children it has already.
- */
-static bool may_have_twin(struct scope *scope, const struct ancestry *ancestry, size_t heir_at)
+/* A daemon can outlive the processes between it and an opener. */
+static bool may_have_descriptor_of(const struct handle *twin, const struct ancestry *ancestry,
+				   size_t heir_at)
 {
-	for (size_t i = heir_at + 1; i < ancestry->count; i++) {
-		const struct scope_holder *holder = find_holder(scope, ancestry->processes[i]);
+	pid_t opener = twin->viewer.process;
+	pid_t process = ancestry->processes[heir_at];
 
-		if (holder && process_list_has(&holder->children, ancestry->processes[i - 1]))
-			return false;
-		if (count_twins(scope, ancestry->processes[i]) > 0)
+	if (process == opener)
+		return true;
+	if (!holder_is_younger(&twin->file->fs->files->holders, &twin->held, process))
+		return false;
+	for (size_t i = heir_at + 1; i < ancestry->count; i++) {
+		if (ancestry->processes[i] == opener)
+			return true;
+	}
+	return twin->lock_count > 0 || opener == 0 || opener_has_ended(opener);
+}
+
+/* Whether the descriptor may come from another open, such as that of the lock's next holder. */
+static bool may_have_twin(const struct scope *scope, const struct ancestry *ancestry,
+			  size_t heir_at)
+{
+	list_for_each (&scope->handle->file->handles, at) {
+		const struct handle *other = list_item(at, struct handle, link);
+
+		if (is_twin(scope, other) && may_have_descriptor_of(other, ancestry, heir_at))
 			return true;
 	}
 	return false;
@@ -318,7 +334,7 @@ static void admit_as_heir(const struct fs *fs, const struct ancestry *ancestry, 
 			continue;
 		is_stranger = false;
 		if (scope->caller == INSIDE_IF_HEIR && !may_have_twin(scope, ancestry, heir_at) &&
-		    find_descriptor(scope, process, count_twins(scope, process)) == FOUND_HOLDER)
+		    find_descriptor(scope, process, 0) == FOUND_HOLDER)
 			scope->caller = INSIDE;
 	}
 	if (is_stranger)

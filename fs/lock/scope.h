@@ -19,6 +19,7 @@
  * caller's ancestors once, and descriptors only after a locked one has been closed somewhere.
  * Callers that /proc hides are in no scope.
  */
+struct contender;
 struct handle;
 struct scope;
 
@@ -26,7 +27,7 @@ struct scope;
 struct scope *scope_new(struct handle *handle, struct lock_owner owner, pid_t process,
 			struct bytes znode);
 /* The lock has ended. The scope stays only if that is a loss, and the owner has not given it up. */
-void scope_end(struct scope *scope, bool is_given_up);
+void scope_end(struct scope *scope, struct contender *contender, bool is_given_up);
 /* A grant that is released or lost keeps that state. */
 void scope_set_state(struct scope *scope, enum grant_state state);
 
