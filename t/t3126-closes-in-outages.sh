@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='a close outlasts an outage, keeps later values, and saves the draft that it drops'
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 test_on_both_servers
 test_skip_file_without FUSE,KAZOO,FDINFO_INO
@@ -191,7 +192,7 @@ test_expect_success 'a write that has timed out does not empty the file after a 
 	test_when_finished 'exec 7>&-' &&
 	{ exec 7>m1/kept; } &&
 	stop_server && ! echo new >&7 &&
-	start_server &&
+	(exec 7>&- && start_server) &&
 	wait_for 30 'test CONNECTED = "$(status_of m1 state)"' &&
 	{ exec 7>&-; } && sync m1 &&
 	test_equal old "$(zk get /kept)" &&

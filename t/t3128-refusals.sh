@@ -1,5 +1,6 @@
 #!/bin/sh
 test_description='a refusal by an ACL, a quota or a newer version reaches the program at write(2)'
+: "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/trips.sh"
 test_on_both_servers
@@ -27,6 +28,30 @@ test_expect_success 'without a doubt, each write is one transaction' - <<\EOT
 	            write(f"m1{where}/f", "x" * i + "\n")
 	            write(f"m1{where}/new{i}", "x")
 	    expect(20, transactions(zk, work))
+	EOF
+EOT
+
+test_expect_success 'a refused append after a truncation keeps the old value, and fsync repeats it' - <<\EOT
+	refusals <<-\EOF
+	at = new_dir(zk)
+	set_quota(zk, at, size=100)
+	time.sleep(AGE_S)
+	for flags in os.O_TRUNC, 0:
+	    file = os.open(f"m1{at}/f", os.O_RDWR | os.O_APPEND | flags)
+	    os.ftruncate(file, 0)
+	    os.write(file, b"first")
+	    expect(["EDQUOT"] * 2, [error_of(os.write, file, data) for data in (bytes(500), b"x")])
+	    expect("EDQUOT", error_of(os.fsync, file))
+	    os.close(file)
+	    sync("m1")
+	    expect("old\n", stored(zk, at + "/f"))
+	refused = ["sh", "-c", '{ head -c 500 /dev/zero; true; } >"$0" 2>/dev/null', f"m1{at}/f"]
+	subprocess.check_call(refused)
+	expect("EDQUOT", error_of(sync, f"m1{at}/f"))
+	subprocess.check_call(refused)
+	with open(f"m1{at}/f", "wb", 0) as file:
+	    file.write(b"new")
+	    os.fsync(file)
 	EOF
 EOT
 

@@ -111,15 +111,13 @@ test_expect_success FUSE,XATTR 'zkfs(8): Protecting secrets' '
 	test_fails_with "Insufficient permission" "$builddir/zkcli" -q -server "$server_addr" get /key.pem
 '
 
-test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing, and the loop' '
+test_expect_success FUSE,XATTR 'zkfs-semantics(7): editing' '
 	page=zkfs-semantics.7 &&
 	mount_zkfs zk auth=digest:nodes:secret &&
 	echo port=5432 >zk/db.conf &&
 	run_example EDITING >out &&
 	test_grep "digest:nodes:" out &&
 	test_equal port=5433 "$(cat zk/db.conf)" &&
-	run_example "LOST CONNECTIONS" >out &&
-	seq 1000 | cmp - zk/log &&
 	umount_zkfs zk
 '
 

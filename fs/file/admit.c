@@ -192,6 +192,8 @@ static void send_dry_run(struct applicant *applicant, struct admit_target target
 	struct bytes path = bytes_of_text(target.path);
 	void *zeros = mem_zalloc(applicant->tried_size + 1);
 	struct bytes value = bytes_of(zeros, applicant->tried_size);
+	int32_t version = applicant->tried_size > applicant->needed_size ? ZK_VERSION_TRIAL
+									 : ZK_VERSION_DRY_RUN;
 	struct zk_request request;
 
 	zk_request_multi_begin(&request);
@@ -200,8 +202,8 @@ static void send_dry_run(struct applicant *applicant, struct admit_target target
 	else
 		zk_request_multi_set_data(&request, path, value, -1);
 	/* Versions wrap, but no znode has two. */
-	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN);
-	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN + 1);
+	zk_request_multi_check(&request, bytes_of_text("/"), version);
+	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_TRIAL + 1);
 	zk_request_multi_end(&request);
 	request.intent = ZK_INTENT_AGAIN;
 	free(zeros);

@@ -335,8 +335,22 @@ static void keep_error(struct handle *handle, int error)
 	bool is_lost = handle->lost || grants_have(&handle->grants, GRANT_LOST);
 
 	file->error_is_of_lost = is_lost && (!file->error || file->error_is_of_lost);
+	file->error_is_of_edit = false;
 	file->error = error;
 	handle->error = error;
+}
+
+void handle_note_failed_edit(struct handle *handle, int error)
+{
+	struct file *file = handle->file;
+
+	handle->remembered |= SUSPECT;
+	if (file->error ||
+	    !(error == EACCES || error == EDQUOT || error == ENOSPC || error == ESTALE))
+		return;
+	file->error = error;
+	file->error_is_of_edit = true;
+	file->error_is_of_lost = false;
 }
 
 /* Drop all that is uncommitted. Returns the error to tell: none for an unlinked file. */
@@ -399,6 +413,8 @@ void commit_succeed(struct handle *handle, zxid_t mzxid)
 		log_info("file", "%s: what was written to it is stored now",
 			 handle->file->node->path);
 	pass_contact(handle, mzxid);
+	if (handle->file->error_is_of_edit)
+		handle->file->error = 0;
 	if (handle->origin == HANDLE_CREATED)
 		handle->origin = HANDLE_OPENED;
 	if (handle->file->unlinked)

@@ -65,6 +65,12 @@ void handle_await_retry(struct handle *handle, file_then_fn then, void *data);
 /* A lost handle has refused a call, so an unfinished draft that has survived is incomplete. */
 void handle_bar(struct handle *handle);
 
+/*
+ * An edit has failed. Unless another follows, the close replaces no value. If the server would have
+ * refused it, the next fsync of the file fails, unless a commit succeeds first.
+ */
+void handle_note_failed_edit(struct handle *handle, int error);
+
 /* After each edit, commit, or loss: count the memory, and begin or end the idle time. */
 void handle_changed(struct handle *handle);
 

@@ -192,7 +192,7 @@ bool content_is_number(const struct content *content)
 
 void content_refuse(struct content *content, int error)
 {
-	if (content->append || content->synchronous)
+	if (content->synchronous || (content->append && !content->draft.sized))
 		return;
 	if (content->written)
 		content_copy_uncommitted(content, &content->refused);
@@ -228,6 +228,8 @@ int content_write(struct content *content, size_t offset, struct bytes bytes)
 
 int content_append(struct content *content, struct bytes bytes)
 {
+	if (content->broken)
+		return -content->broken;
 	if (exceeds_fence(content, content_size(content), bytes_size(bytes)))
 		return edited(content, -EFBIG);
 	return edited(content,

@@ -70,7 +70,7 @@ struct content {
 	 * of a write that was refused, and the others with it. Writing
 	 * on behind them would leave a hole, so writes are refused with it until
 	 * the handle takes the newest version or is truncated to nothing. It
-	 * stays 0 with O_APPEND and O_SYNC, where no write depends on the
+	 * stays 0 with plain appends and O_SYNC, where no write depends on the
 	 * position of lost bytes.
 	 */
 	int broken;
@@ -131,7 +131,8 @@ int content_truncate(struct content *content, size_t size);
 int content_extend(struct content *content, size_t size);
 /*
  * A write was refused with a positive errno. The others are no value without it, so nothing is
- * committed, not even a truncation by open(2). That does not apply to O_APPEND and O_SYNC.
+ * committed, not even a truncation by open(2). That does not apply to O_SYNC, nor to
+ * appends without a truncation.
  */
 void content_refuse(struct content *content, int error);
 

@@ -236,6 +236,8 @@ static void note_edit(struct handle *handle, const struct viewer *caller, int er
 		handle_react(handle, ON_WRITE, 0, NULL, NULL);
 		due_cancel(handle->file->node, ATTRS_MTIME);
 		due_clear_setuid(handle, caller);
+	} else {
+		handle_note_failed_edit(handle, error);
 	}
 	handle_changed(handle);
 }
@@ -266,15 +268,13 @@ static int check_writable(struct handle *handle, size_t size)
 static void edit_now(struct operation *operation, int error)
 {
 	struct handle *handle = operation->handle;
+	bool is_refused = error;
 
-	if (error) {
-		answer_committed(operation, error);
-		return;
-	}
-	error = check_writable(handle, operation->size);
+	if (!error)
+		error = check_writable(handle, operation->size);
 	if (!error)
 		error = -operation->edit(operation);
-	if (error == EAGAIN) {
+	if (error == EAGAIN && !is_refused) {
 		keep_bytes(operation);
 		commit_then(operation, ON_SETTLE, edit_now); /* what was appended goes first */
 		return;
@@ -291,10 +291,8 @@ static void on_admitted(void *data, int error)
 {
 	struct operation *operation = data;
 
-	if (error && !operation->request->answered) {
+	if (error && !operation->request->answered)
 		content_refuse(&operation->handle->content, error);
-		handle_changed(operation->handle);
-	}
 	edit_now(operation, error);
 }
 
@@ -344,13 +342,10 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 		error = 0;
 	if (operation->request->fs->lacks_quorum)
 		error = EROFS;
-	if (!error) {
+	if (error)
+		edit_now(operation, error);
+	else
 		begin_edit(operation);
-		return;
-	}
-	/* Unless the program writes again, its close must not empty the file. */
-	operation->handle->remembered |= SUSPECT;
-	answer_committed(operation, error);
 }
 
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */

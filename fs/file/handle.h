@@ -82,6 +82,7 @@ struct file {
 	unsigned use_count;
 	int error;             /* of a failed commit, until an fsync reports it */
 	bool error_is_of_lost; /* only handles that had lost their lock or session have failed */
+	bool error_is_of_edit; /* write(2) has reported it, so a successful commit ends it too */
 	bool unborn;           /* not on the server yet */
 	bool unlinked;         /* through this mount: what is written stays here */
 	struct value *remains; /* unlinked or gone: what it holds, for all its handles; or NULL */

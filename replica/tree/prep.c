@@ -124,20 +124,29 @@ static bool has_grown(const struct prep *prep)
 }
 
 /* Check the net growth of the whole request, which is in the overlay. */
-static enum zk_code check_memory(struct prep *prep, const struct prep_request *request)
+static bool has_memory_for_request(const struct prep *prep, const struct prep_request *request)
 {
 	struct growth growth = prep->overlay.growth;
 	int64_t size = growth.size;
 	const struct session *session;
 
 	if (!has_grown(prep) || has_memory(prep, GROWTH_BULK, size))
-		return ZK_OK;
+		return true;
 	session = session_find(prep->tracker, request->session_id);
 	growth.size += added_acls_size(prep);
-	if (has_memory(prep, growth_kind_of(&growth, session ? session->ephemeral_size : 0), size))
+	return has_memory(prep, growth_kind_of(&growth, session ? session->ephemeral_size : 0),
+			  size);
+}
+
+static enum zk_code check_memory(struct prep *prep, const struct prep_request *request)
+{
+	int64_t size;
+
+	if (has_memory_for_request(prep, request))
 		return ZK_OK;
-	if (prep->refused_size == 0 || growth.size < prep->refused_size)
-		prep->refused_size = growth.size;
+	size = prep->overlay.growth.size + added_acls_size(prep);
+	if (prep->refused_size == 0 || size < prep->refused_size)
+		prep->refused_size = size;
 	return prep_refuse_at(prep, PREP_LIMIT_MEMORY, BYTES_NULL, ZK_SYSTEMERROR);
 }
 
@@ -369,10 +378,9 @@ static void take_back(struct prep *prep, int32_t count)
 }
 
 /* The multi has count operations so far, and fails at the first that has enlarged the tree. */
-static enum zk_code check_memory_of_multi(struct prep *prep, const struct prep_request *request,
-					  int32_t count, int32_t growing_at)
+static enum zk_code fail_for_memory(struct prep *prep, enum zk_code code, int32_t count,
+				    int32_t growing_at)
 {
-	enum zk_code code = check_memory(prep, request);
 	struct txn_record record = error_record(code);
 
 	if (code == ZK_OK)
@@ -385,10 +393,16 @@ static enum zk_code check_memory_of_multi(struct prep *prep, const struct prep_r
 	return code;
 }
 
-static bool ends_dry_run(const struct request *operation)
+/* The result of the write before this operation, if that ends a dry run. */
+static enum zk_code check_dry_run(struct prep *prep, const struct prep_request *request,
+				  const struct request *operation)
 {
-	return operation->opcode == ZK_OP_CHECK &&
-	       operation->path_version.version == ZK_VERSION_DRY_RUN;
+	if (operation->opcode != ZK_OP_CHECK)
+		return ZK_OK;
+	if (operation->path_version.version == ZK_VERSION_TRIAL)
+		return has_memory_for_request(prep, request) ? ZK_OK : ZK_SYSTEMERROR;
+	return operation->path_version.version == ZK_VERSION_DRY_RUN ? check_memory(prep, request)
+								     : ZK_OK;
 }
 
 /*
@@ -415,8 +429,9 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 		if (failure == ZK_OK && prep->checked_size > AUTH_CHECKED_SIZE_MAX)
 			return prep_refuse_at(prep, PREP_LIMIT_ACL_CHECKS, BYTES_NULL,
 					      ZK_BADARGUMENTS);
-		if (failure == ZK_OK && ends_dry_run(&operation))
-			failure = check_memory_of_multi(prep, request, count, growing_at);
+		if (failure == ZK_OK)
+			failure = fail_for_memory(prep, check_dry_run(prep, request, &operation),
+						  count, growing_at);
 		if (failure != ZK_OK) {
 			record = error_record(ZK_RUNTIMEINCONSISTENCY);
 		} else {
@@ -438,7 +453,8 @@ static enum zk_code prep_multi(struct prep *prep, const struct prep_request *req
 		count++;
 	}
 	if (failure == ZK_OK && !prep->parts.error)
-		(void)check_memory_of_multi(prep, request, count, growing_at); /* a part has it */
+		(void)fail_for_memory(prep, check_memory(prep, request), count,
+				      growing_at); /* a part has it */
 	return end_parts(prep, ret_record);
 }
 

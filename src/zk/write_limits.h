@@ -20,11 +20,12 @@
  *
  * A dry run tells for certain. It is a multi of the write and a check of ZK_VERSION_DRY_RUN, which
  * fails at the write if the leader would refuse that. Other servers check ACLs and quotas there,
- * too; only zkfsd also checks its memory.
+ * too; only zkfsd also checks its memory. With ZK_VERSION_TRIAL instead, the write is larger than
+ * the client needs, so its refusal is not reported to operators.
  */
 #define ZK_WRITE_LIMITS_PATH "/zookeeper/limits"
 
-enum { ZK_VERSION_DRY_RUN = INT32_MIN };
+enum { ZK_VERSION_DRY_RUN = INT32_MIN, ZK_VERSION_TRIAL };
 
 struct zk_write_limits {
 	/* The leader has the memory for a write that adds so many bytes; INT32_MAX: for any. */

@@ -129,7 +129,7 @@ static void it_keeps_a_later_value(void **state)
 
 static void it_keeps_a_value_that_comes_after_its_look(void **state)
 {
-	struct handle *handle = written(O_WRONLY, "new");
+	struct handle *handle = written(O_RDWR, "new");
 
 	disconnect();
 	closes(handle);

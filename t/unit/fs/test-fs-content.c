@@ -496,6 +496,10 @@ static void world_edit(struct world *world, struct prng *prng)
 		error = content_truncate(&world->content, step.offset);
 	else
 		error = content_extend(&world->content, step.offset);
+	if (world->content.broken) {
+		world->uncommitted.count = 0;
+		world->seen = world->base;
+	}
 	if (error || world->uncommitted.count == STEPS_MAX)
 		return;
 	world->uncommitted.items[world->uncommitted.count++] = step;

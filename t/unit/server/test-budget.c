@@ -210,7 +210,8 @@ static void send_request(struct fake_driver *driver, connection_id_t id, struct 
 	zk_request_release(request);
 }
 
-static void expect_dry_run(struct fake_driver *driver, size_t size, int32_t code, size_t at)
+static void expect_dry_run(struct fake_driver *driver, int32_t version, size_t size, int32_t code,
+			   size_t at)
 {
 	struct zk_request request;
 	struct jute_reader reader;
@@ -220,8 +221,8 @@ static void expect_dry_run(struct fake_driver *driver, size_t size, int32_t code
 	zk_request_multi_begin(&request);
 	zk_request_multi_set_data(&request, bytes_of_text("/n0000000000"),
 				  bytes_of_text(value(size)), -1);
-	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN);
-	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_DRY_RUN + 1);
+	zk_request_multi_check(&request, bytes_of_text("/"), version);
+	zk_request_multi_check(&request, bytes_of_text("/"), ZK_VERSION_TRIAL + 1);
 	zk_request_multi_end(&request);
 	send_request(driver, 1, &request);
 	assert_true(fake_take_reply(driver, 1, &reply));
@@ -239,9 +240,23 @@ static void a_dry_run_fails_at_a_write_that_does_not_fit(void **state)
 	set_capacity(driver, CAPACITY / 16);
 	assert_true(fill(driver, 1, 5000, ZK_PERSISTENT_SEQUENTIAL) > 0);
 	before = footprint(driver);
-	expect_dry_run(driver, 20000, ZK_SYSTEMERROR, 0);
-	expect_dry_run(driver, 10, ZK_BADVERSION, 1);
+	expect_dry_run(driver, ZK_VERSION_DRY_RUN, 20000, ZK_SYSTEMERROR, 0);
+	expect_dry_run(driver, ZK_VERSION_DRY_RUN, 10, ZK_BADVERSION, 1);
 	assert_int_equal(footprint(driver), before);
+}
+
+static void a_trial_that_does_not_fit_raises_no_alarm(void **state)
+{
+	struct fake_driver *driver = *state;
+
+	(void)fake_connect(driver, 1);
+	set_capacity(driver, CAPACITY / 16);
+	fake_create(driver, 1, "/n", "", ZK_PERSISTENT_SEQUENTIAL);
+	assert_int_equal(fake_take_code(driver, 1), ZK_OK);
+	expect_dry_run(driver, ZK_VERSION_TRIAL, VALUE_SIZE_MAX, ZK_SYSTEMERROR, 0);
+	assert_int_equal(server_get_refusal(driver->server).scope, GROWTH_REFUSES_NOTHING);
+	expect_dry_run(driver, ZK_VERSION_DRY_RUN, VALUE_SIZE_MAX, ZK_SYSTEMERROR, 0);
+	assert_int_equal(server_get_refusal(driver->server).scope, GROWTH_REFUSES_SIZE);
 }
 
 static bool has_no_plain_learner(const void *data)
@@ -386,6 +401,7 @@ int main(void)
 		TEST(proposed_growth_counts_before_it_is_applied),
 		TEST(an_overfull_tree_gets_one_reserve_for_locks),
 		TEST(a_dry_run_fails_at_a_write_that_does_not_fit),
+		TEST(a_trial_that_does_not_fit_raises_no_alarm),
 		TEST(few_notes_keep_the_promise_of_memory_covered),
 		TEST(each_change_of_an_enforced_quota_is_news),
 		TEST(random_writes_stay_within_the_capacity),
