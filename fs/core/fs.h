@@ -43,7 +43,8 @@
  *	LOOKUP     gate.c          waits for a read lease, unless the mount has one
  *	           namespace.c     what znode.c knows of f, or asks the server
  *	OPEN       open.c          whether f may be written to; a handle without a value
- *	WRITE      file.c          into the draft of the handle, in content.c
+ *	WRITE      admit.c         asks the server only if that may refuse the value
+ *	           file.c          into the draft of the handle, in content.c
  *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
  *	           commit_send.c   by one setData, which src/client sends
  *	reply      commit_send.c   znode.c has the new Stat, change.c takes the event for our own,

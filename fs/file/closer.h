@@ -17,8 +17,8 @@
 bool closer_commits(struct handle *handle, pid_t thread, uint64_t lock_owner);
 
 /*
- * Whether a closer waits for a late commit. close(2) reports the delay instead, and a killed process
- * must be able to end.
+ * Whether a closer waits for a late commit. close(2) reports the delay instead, and a killed
+ * process must be able to end.
  */
 bool closer_must_wait(pid_t thread);
 

@@ -35,8 +35,8 @@
  * After a lost connection the client finds out what became of a request. A setData
  * that was not applied is sent again only after a look at the znode. A commit goes on when a caller
  * stops waiting (EINTR, ETIMEDOUT), and may outlast its session (fs/file/outage.h). A failed commit
- * drops all that is uncommitted of the handle, and saves it locally (fs/file/rescue.h). It is logged
- * once, and is reported by the next fsync of the file.
+ * drops all that is uncommitted of the handle, and saves it locally (fs/file/rescue.h). It is
+ * logged once, and is reported by the next fsync of the file.
  */
 
 /*

@@ -118,8 +118,8 @@ bool content_is_number(const struct content *content);
 /* All that the handle shows; ret_bytes is emptied first. Reading this way has no effect. */
 void content_copy(const struct content *content, struct buf *ret_bytes);
 /*
- * The same if something is uncommitted. The old value is left out of an append, and where the handle
- * may not read it.
+ * The same if something is uncommitted. The old value is left out of an append, and where the
+ * handle may not read it.
  */
 void content_copy_uncommitted(const struct content *content, struct buf *ret_bytes);
 

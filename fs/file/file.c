@@ -276,7 +276,7 @@ static void edit_now(struct operation *operation, int error)
 		error = -operation->edit(operation);
 	if (error == EAGAIN && !is_refused) {
 		keep_bytes(operation);
-		commit_then(operation, ON_SETTLE, edit_now); /* what was appended goes first */
+		commit_then(operation, ON_SETTLE, edit_now); /* commit the appended bytes */
 		return;
 	}
 	note_edit(handle, &operation->request->caller, error);
