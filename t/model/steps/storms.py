@@ -37,7 +37,7 @@ def race(world, dice):
     for call, result in zip(sum(calls, []), on_all_mounts(world, calls.__getitem__)):
         expect(not isinstance(result, str) or result in LOCAL_ERRORS
                or result == "ESTALE" and allow("replaced twice")
-               or result == "EIO" and call[0] == "write" and world.setup.server == "apache"
+               or result == "EIO" and call[0] == "write" and world.setup.servers == "apache"
                and allow("recreated file")
                or result == "EACCES" and call[0] == "write" and allow("rival creator"),
                "a racing call fails only as on a local disk", f"{call} gives {result}")
