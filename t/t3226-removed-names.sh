@@ -147,6 +147,7 @@ test_expect_success 'sync FILE reports them, but not the fsync of the next holde
 	os.write(holder, b"lost")
 	zk.delete("/passed/" + zk.get_children("/passed")[0])
 	os.fsync(os.open("b", os.O_RDONLY))
+	fcntl.flock(holder, fcntl.LOCK_UN)
 	fcntl.flock(successor, fcntl.LOCK_EX)
 	os.write(successor, b"new")
 	os.fsync(successor)

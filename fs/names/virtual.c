@@ -119,9 +119,9 @@ static void print_status(const struct fs *fs, struct buf *buf)
 	buf_printf(buf, "cached_bytes %zu\n", fs->znodes.size);
 	print_incident(buf, "expired", &fs->incidents.expired);
 	print_incident(buf, "locks_lost", &fs->incidents.lock_lost);
-	print_incident(buf, "gave_up", &fs->incidents.gave_up);
 	print_incident(buf, "drafts_saved", &fs->incidents.draft_saved);
 	print_incident(buf, "drafts_lost", &fs->incidents.draft_lost);
+	print_incident(buf, "gave_up", &fs->incidents.gave_up);
 	if (*fs->past->refusal.text)
 		buf_printf(buf, "history_error %s\n", fs->past->refusal.text);
 }
