@@ -68,18 +68,17 @@ static msec_t since_of(const struct applicant *applicant)
 
 static struct admit_target target_of(const struct applicant *applicant)
 {
-	const struct file *file;
+	const struct file *file = applicant->handle ? applicant->handle->file : NULL;
+	struct admit_target target = applicant->target;
 
-	if (!applicant->handle) {
-		ASSERT(applicant->target.path);
-		return applicant->target;
+	if (file) {
+		target.path = file->node->path;
+		target.acls =
+			file->unborn && file->node->kind == NODE_FILE ? &file->birth.acls : NULL;
+		target.flags = file->create_flags;
 	}
-	file = applicant->handle->file;
-	return (struct admit_target){
-		.path = file->node->path,
-		.acls = file->unborn && file->node->kind == NODE_FILE ? &file->birth.acls : NULL,
-		.flags = file->create_flags,
-	};
+	ASSERT(target.path);
+	return target;
 }
 
 /* Return the size that the commit would store, if the server's value has stored_size. */
