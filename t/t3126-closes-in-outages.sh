@@ -112,6 +112,27 @@ test_expect_success 'a request that was sent into the silence is repeated, but n
 	EOF
 EOT
 
+test_expect_success 'each shell and tool that begins with the outage either fails or stores its value' - <<\EOT
+	outage <<-\EOF
+	import refusals
+	ways = list(itertools.product(SHELLS, refusals.WAYS + refusals.APPENDS))
+	files = [File(zk, "") for _ in ways]
+	shells = [refusals.start(*way, file.path) for way, file in zip(ways, files)]
+	for file in files:
+	    os.close(os.open(file.path, os.O_WRONLY))
+	with Outage() as outage:
+	    for shell in shells:
+	        shell.stdin.write(b"\n")
+	        shell.stdin.close()
+	    outage.await_expiry()
+	    until(lambda: status("state") != "CONNECTED")
+	succeeded = [(way, file) for way, file, shell in zip(ways, files, shells) if shell.wait(30) == 0]
+	assert succeeded
+	for (shell, way), file in succeeded:
+	    expect(refusals.LINE, file.stored()[0], f"{shell}: {way[-30:]}")
+	EOF
+EOT
+
 test_expect_success 'a file that stays open through the expiry is stored only if it is whole' - <<\EOT
 	outage <<-\EOF
 	whole, half, busy, locked = File(zk), File(zk), File(zk), File(zk)
