@@ -117,8 +117,11 @@ struct server_config {
 	struct auth_rules auth;
 	const char *enforced_schemes; /* enforce.auth.schemes: who is nobody by any of them may ask
 					 for nothing; NULL: everybody may */
-	bool has_sasl;                /* clients can authenticate by SASL: SERVER_SASL */
-	bool keeps_sasl_failed;       /* zookeeper.allowSaslFailedClients */
+	struct prep_grants grants;
+	/* Return the identity by which the other members know this one, or NULL. It may be NULL. */
+	const char *(*get_member_identity)(void *ensemble_data);
+	bool has_sasl;                       /* clients can authenticate by SASL: SERVER_SASL */
+	bool keeps_sasl_failed;              /* zookeeper.allowSaslFailedClients */
 	const char *const *sasl_super_users; /* zookeeper.superUser.*, NULL behind the last; or NULL
 					      */
 	/* Containers and TTL znodes (znode.container.*): how often all are looked at, how many go

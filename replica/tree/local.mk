@@ -9,6 +9,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/auth.c %D%/auth.h \
 	%D%/changes.c %D%/changes.h \
 	%D%/footprint.h \
+	%D%/granted.c %D%/granted.h \
 	%D%/growth.c %D%/growth.h \
 	%D%/overlay.c %D%/overlay.h \
 	%D%/prefetch.c %D%/prefetch.h \

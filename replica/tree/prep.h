@@ -4,6 +4,7 @@
 #include <stdint.h>
 
 #include "replica/tree/auth.h"
+#include "replica/tree/granted.h"
 #include "replica/tree/growth.h"
 #include "replica/tree/overlay.h"
 #include "replica/tree/session.h"
@@ -49,6 +50,22 @@ struct prep_removal_limits {
 };
 typedef struct prep_removal_limits prep_removal_limits_fn(void *data);
 
+/*
+ * Return whether the ensemble can go on with that table, which is NULL if it is being opened. The
+ * old table is NULL if it is being closed. Otherwise append the reason.
+ */
+typedef bool prep_accepts_grants_fn(void *data, const struct zk_grants *old_grants,
+				    const struct zk_grants *grants, struct buf *ret_reason);
+
+/* How a server takes part in an ensemble with grants (src/zk/grants.h). */
+struct prep_grants {
+	/* These rows apply while the tree has no table, and a leader stores them. NULL: none. */
+	struct zk_grants *initial;
+	uint8_t seed[32]; /* Random bytes, from which a leader makes the secret of a new table. */
+	prep_accepts_grants_fn *accepts; /* NULL: there is no ensemble */
+	void *data;
+};
+
 struct prep_config {
 	uint32_t jute_maxbuffer;
 	bool digest_enabled;
@@ -64,6 +81,7 @@ struct prep_config {
 	void *reconfigure_data;
 	prep_removal_limits_fn *removal_limits;
 	void *removal_data;
+	struct prep_grants grants;
 };
 
 enum prep_limit {

@@ -28,6 +28,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/ensemble_text.c %D%/ensemble_text.h \
 	%D%/ensemble_warnings.c %D%/ensemble_warnings.h \
 	%D%/first_version.c %D%/first_version.h \
+	%D%/grants.c %D%/grants.h \
 	%D%/jute.c %D%/jute.h \
 	%D%/keeper.c %D%/keeper.h \
 	%D%/kind.c %D%/kind.h \
