@@ -8,7 +8,7 @@
  *
  *	health			everybody
  *	names and sessions	super; and a visitor from this machine, unless the client port
- *				demands credentials that it has not shown (sees_names)
+ *				demands credentials that it has not shown, or grants (sees_names)
  *	one znode's Stat	the same, if the znode's ACL lets the visitor read it
  *	one znode's value	the same, and only after a verified login or with admin.showValues
  *

@@ -70,6 +70,7 @@ struct monitor_data_check {
 };
 
 struct monitor {
+	bool is_closed; /* Grants are enforced, so the names of znodes are not public. */
 	const char *version;
 	const char *mode; /* NULL: it serves nobody, and all but the counts is empty */
 	struct server_stats stats;

@@ -385,7 +385,8 @@ void prometheus_write(const struct monitor *monitor, const struct admin_request 
 
 	buf_init(&totals_text, SIZE_MAX); /* no more than the counters in text */
 	monitor_visit(monitor, &visitor, &output);
-	per_namespace_visit(monitor, &keyed, &output);
+	if (!monitor->is_closed || request->visitor.is_super)
+		per_namespace_visit(monitor, &keyed, &output);
 	buf_append(text, totals_text.data, totals_text.size);
 	buf_release(&totals_text);
 	write_certificates(monitor, &output);

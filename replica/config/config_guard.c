@@ -25,6 +25,7 @@ static const struct guard {
 	{"secureClientPortAddress", false},
 	{"enforce.auth.enabled", true},
 	{"enforce.auth.schemes", false},
+	{"grants.initial", false},
 	{"sessionRequireClientSASLAuth", true},
 	{"DigestAuthenticationProvider.enabled", false},
 	{"audit.enable", true},

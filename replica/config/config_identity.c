@@ -73,10 +73,19 @@ static void check_super_digest(struct config *config)
 
 /* ---- enforce.auth (AuthenticationHelper) ---- */
 
-static int check_schemes(struct config *config)
+static void add_enforced_scheme(struct config *config, const char *scheme)
+{
+	char *before = config->enforced_schemes;
+
+	config->enforced_schemes =
+		before ? mem_printf("%s, %s", before, scheme) : mem_strdup(scheme);
+	free(before);
+}
+
+static int read_schemes(struct config *config)
 {
 	struct place place = {.file = config->file, .key = "enforce.auth.schemes"};
-	char *text = mem_strdup(config->enforced_schemes);
+	char *text = mem_strdup(config->enforce_auth_schemes);
 	char *rest = text;
 	char *scheme;
 	int error = 0;
@@ -84,6 +93,9 @@ static int check_schemes(struct config *config)
 	while (error == 0 && (scheme = strsep(&rest, ","))) {
 		scheme += strspn(scheme, " \t");
 		scheme[strcspn(scheme, " \t")] = '\0';
+		if (strcmp(scheme, CONFIG_GRANTS_SCHEME) == 0)
+			continue;
+		add_enforced_scheme(config, scheme);
 		if (!auth_has_scheme(&config->auth, scheme))
 			error = config_fail(
 				config, &place,
@@ -127,8 +139,7 @@ static int check_enforced(struct config *config)
 	if (!config->enforce_auth_schemes)
 		return config_fail_missing(config, "enforce.auth.schemes",
 					   "is missing, and enforce.auth.enabled is true");
-	config->enforced_schemes = mem_strdup(config->enforce_auth_schemes);
-	return check_schemes(config);
+	return read_schemes(config);
 }
 
 /* ---- SASL ---- */
@@ -256,6 +267,8 @@ int config_check_identity(struct config *config)
 		return error;
 	check_super_digest(config);
 	error = check_enforced(config);
+	if (error == 0)
+		error = config_check_grants(config);
 	if (error == 0)
 		error = check_client_group(config);
 	return error < 0 ? error : check_quorum_sasl(config);

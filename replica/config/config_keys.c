@@ -197,6 +197,7 @@ static const struct config_key keys[] = {
 	SYSTEM_TEXT("ensembleAuthName", ensemble_names),
 	SYSTEM_BOOLEAN("enforce.auth.enabled", enforce_auth, CONFIG_IF_TRUE),
 	SYSTEM_TEXT("enforce.auth.schemes", enforce_auth_schemes),
+	SECRET_TEXT("grants.initial", initial_grant_words), /* only zkfsd has it */
 	SYSTEM_BOOLEAN("sessionRequireClientSASLAuth", require_sasl, CONFIG_IF_TRUE),
 	IGNORED("requireClientAuthScheme"), /* checked by config_identity.c */
 	SYSTEM_BOOLEAN("allowSaslFailedClients", keeps_sasl_failed, CONFIG_IF_TRUE),

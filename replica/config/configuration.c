@@ -602,6 +602,8 @@ void config_release(struct config *config)
 	free(config->x509_super_user);
 	release_list(&config->auth_providers);
 	free(config->enforce_auth_schemes);
+	free(config->initial_grant_words);
+	zk_grants_unref(config->initial_grants);
 	release_list(&config->sasl_super_users);
 	free(config->sasl_super_names);
 	free(config->any_sasl_user);

@@ -10,6 +10,7 @@
 #include "replica/tree/auth.h"
 #include "src/base/buf.h"
 #include "src/sasl/jaas.h"
+#include "src/zk/grants.h"
 #include "src/zk/keeper.h"
 
 /*
@@ -183,6 +184,8 @@ struct config {
 	struct config_list auth_providers;
 	bool enforce_auth;
 	char *enforce_auth_schemes;
+	char *initial_grant_words;
+	struct zk_grants *initial_grants; /* NULL: the tree alone says whether it is closed */
 	/* SASL: config_check reads no file, config_load makes `jaas` and what points into it. */
 	bool require_sasl;
 	bool keeps_sasl_failed;
@@ -360,5 +363,7 @@ uint64_t config_version(const struct config *config);
 bool config_has_secure_line(const struct config *config);
 /* Return whether the keys ssl.* have all that a TLS client port needs. The files are not read. */
 bool config_can_serve_tls(const struct config *config);
+/* Return whether this server shows a certificate to other servers, and asks for theirs. */
+bool config_verifies_members(const struct config *config);
 
 #endif

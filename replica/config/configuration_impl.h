@@ -50,6 +50,10 @@ void config_init_tls(struct config *config);
 void config_release_tls(struct config *config);
 int config_check_tls(struct config *config);
 
+/* config_grants.c. This word in enforce.auth.schemes is no scheme by which clients log in. */
+#define CONFIG_GRANTS_SCHEME "grants"
+int config_check_grants(struct config *config);
+
 /* config_http.c */
 void config_check_http(struct config *config);
 

@@ -1,6 +1,7 @@
 noinst_LIBRARIES += replica/config/libconfig.a
 replica_config_libconfig_a_SOURCES = \
 	%D%/config_check.c \
+	%D%/config_grants.c \
 	%D%/config_guard.c %D%/config_guard.h \
 	%D%/config_http.c \
 	%D%/config_identity.c \

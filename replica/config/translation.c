@@ -79,6 +79,7 @@ static void configure_server(struct server_config *server, const struct config *
 	server->answers_past = true;
 	server->auth = config->auth;
 	server->enforced_schemes = config->enforced_schemes;
+	server->grants.initial = config->initial_grants;
 	server->has_sasl = config->client_login;
 	server->keeps_sasl_failed = config->keeps_sasl_failed;
 	server->sasl_super_users = config->sasl_super_names;
@@ -114,6 +115,7 @@ static void configure_zab(struct zab_config *zab, const struct config *config, b
 
 	zab_config_init(zab);
 	zab->version = zk_short_version;
+	zab->has_grants = true;
 	zab->myid = config->myid;
 	zab->tick_ms = config->tick_time_ms;
 	zab->init_limit = config->init_limit_ticks;

@@ -18,6 +18,7 @@
 #include "replica/store/store.h"
 #include "replica/store/store_quarantine.h"
 #include "replica/tree/apache_writer.h"
+#include "replica/tree/granted.h"
 #include "replica/tree/txn.h"
 #include "src/base/disk.h"
 #include "src/base/mem.h"
@@ -103,6 +104,51 @@ static int summarize(struct export *export, struct data_summary *ret_summary,
 	return error;
 }
 
+/* ---- grants ---- */
+
+/* It has no effect, and keeps the log without a gap. */
+static void write_void_txn(struct buf *buf, zxid_t zxid)
+{
+	const struct txn txn = {.header = {.zxid = zxid, .type = ZK_OP_ERROR},
+				.record = {.type = ZK_OP_ERROR}};
+
+	txn_encode(buf, &txn);
+}
+
+static bool writes_table(const struct txn *txn, bool is_closed)
+{
+	if (txn->record.type == ZK_OP_SET_DATA)
+		return is_closed && bytes_equal_text(txn->record.set_data.path, ZK_GRANTS_PATH);
+	return (txn->record.type == ZK_OP_CREATE || txn->record.type == ZK_OP_CREATE2) &&
+	       !bytes_is_null(zk_grants_find_mark(&txn->record.create.acls));
+}
+
+/*
+ * Remove the table from the tree and from the tail, and return whether there was one. The digest
+ * stays, because it covers nothing below /zookeeper.
+ */
+static bool remove_grants(struct recovery_data *data)
+{
+	bool is_closed = granted_find_table(data->tree);
+
+	if (is_closed)
+		(void)tree_delete(data->tree, bytes_of_text(ZK_GRANTS_PATH), 0); /* It is there. */
+	for (struct recovery_txn *at = data->tail; at < data->tail + data->tail_count; at++) {
+		struct txn txn;
+		struct buf bytes;
+
+		if (txn_decode(blob_bytes(at->txn), &txn) < 0 || !writes_table(&txn, is_closed))
+			continue;
+		is_closed = true;
+		buf_init(&bytes, SIZE_MAX);
+		write_void_txn(&bytes, at->zxid);
+		blob_unref(at->txn);
+		at->txn = blob_new(buf_bytes(&bytes));
+		buf_release(&bytes);
+	}
+	return is_closed;
+}
+
 /* ---- files ---- */
 
 static int refuse_file(const char *path, int error, struct error *ret_error)
@@ -170,12 +216,10 @@ struct log_writer {
  */
 static void write_anchor(struct buf *buf, zxid_t zxid)
 {
-	const struct txn txn = {.header = {.zxid = zxid, .type = ZK_OP_ERROR},
-				.record = {.type = ZK_OP_ERROR}};
 	struct buf bytes;
 
 	buf_init(&bytes, SIZE_MAX);
-	txn_encode(&bytes, &txn);
+	write_void_txn(&bytes, zxid);
 	apache_write_log_entry(buf, buf_bytes(&bytes));
 	buf_release(&bytes);
 }
@@ -397,13 +441,15 @@ bool export_is_in_place(const struct config *config, const char *dir)
 }
 
 int export_data(const struct config *config, const char *dir, struct data_summary *ret_summary,
-		struct error *ret_error)
+		bool *ret_was_closed, struct error *ret_error)
 {
 	struct export export;
 	int error = open_export(&export, config, ret_error);
 
 	if (!error)
 		error = check_standing(&export, ret_error);
+	if (!error)
+		*ret_was_closed = remove_grants(&export.data) || config->initial_grants;
 	if (!error)
 		error = export_is_in_place(config, dir) ? write_own_folders(&export, ret_error)
 							: write_new_folder(&export, dir, ret_error);

@@ -14,6 +14,7 @@ replica_data_libdata_a_SOURCES = \
 	%D%/remains.c %D%/remains.h \
 	%D%/restore.c %D%/restore.h \
 	%D%/restore_source.c %D%/restore_source.h \
+	%D%/restored_grants.c %D%/restored_grants.h \
 	%D%/salvage.c %D%/salvage.h \
 	%D%/snapshot_file.c %D%/snapshot_file.h \
 	%D%/takeover.c %D%/takeover.h \

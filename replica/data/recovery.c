@@ -16,6 +16,7 @@
 #include "replica/system/audit.h"
 #include "replica/tree/replay.h"
 #include "replica/tree/tree.h"
+#include "src/base/assert.h"
 #include "src/base/blob.h"
 #include "src/base/mem.h"
 #include "src/base/msec.h"
@@ -74,11 +75,16 @@ static uint32_t accepted_epoch_of(const struct store_state *state)
 static void add_environment(struct replica_config *replica_config, const struct config *config)
 {
 	struct zab_config *zab = &replica_config->zab;
+	struct prep_grants *grants = &replica_config->server.grants;
+	int error;
 
 	if (config->has_audit) {
 		replica_config->server.audit = audit_write;
 		replica_config->server.audit_user = audit_user();
 	}
+	/* A guessable seed would give away all sessions. Linux blocks rather than fails here. */
+	error = uv_random(NULL, NULL, grants->seed, sizeof(grants->seed), 0, NULL);
+	ASSERT(!error);
 	if (replica_config->is_standalone)
 		return;
 	/* Without random numbers it stays 0, and the ensemble has no ID. */

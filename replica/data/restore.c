@@ -9,11 +9,13 @@
 #include "replica/config/dynamic_config.h"
 #include "replica/data/import.h"
 #include "replica/data/restore_source.h"
+#include "replica/data/restored_grants.h"
 #include "replica/data/takeover.h"
 #include "replica/data/takeover_fence.h"
 #include "replica/store/data_dir.h"
 #include "replica/store/privacy.h"
 #include "replica/store/store_replace.h"
+#include "replica/tree/granted.h"
 #include "replica/zab/zab.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -177,6 +179,47 @@ static int make_store(const struct config *config, const char *source, const cha
 	return error;
 }
 
+/* ---- the grants ---- */
+
+static bool is_closed(const struct store_dir *old)
+{
+	struct store_state_row state;
+	struct error ignored;
+
+	return store_state_read(old, &state, &ignored) == 0 && state.is_closed;
+}
+
+/* Return NULL unless all of the data can be read. Otherwise it may lack a revocation. */
+static struct zk_grants *load_present_grants(const struct config *config,
+					     const struct store_dir *old)
+{
+	const struct store_files own = {.data = old->data, .log = old->log, .is_locked = true};
+	struct restore_source present = {0};
+	struct zk_grants *grants = NULL;
+	struct error ignored;
+
+	if (restore_source_load_own(config, &own, &present, &ignored) < 0)
+		return NULL;
+	if (!present.flaw.text[0] && present.last_zxid <= tree_zxid(present.tree))
+		grants = granted_load_table(present.tree, NULL);
+	tree_free(present.tree);
+	return grants;
+}
+
+/* The caller frees the result. */
+static char *describe_grants(const struct config *config, bool was_closed,
+			     const struct zk_grants *present, const struct tree *tree)
+{
+	struct zk_grants *restored = granted_load_table(tree, config->initial_grants);
+	struct buf text;
+
+	buf_init(&text, SIZE_MAX);
+	restored_grants_describe(&text, was_closed, present, restored);
+	buf_append(&text, "", 1);
+	zk_grants_unref(restored);
+	return (char *)text.data;
+}
+
 /* ---- all of it ---- */
 
 static int load(const struct config *config, const struct restore_request *request,
@@ -206,8 +249,16 @@ static int prepare(const struct config *config, const struct restore_request *re
 {
 	struct restore_source source = {0};
 	int64_t known;
+	bool was_closed = is_closed(&replacement->old);
+	/* This comes first, so that only one tree is in memory at a time. */
+	struct zk_grants *present = was_closed && request->source
+					    ? load_present_grants(config, &replacement->old)
+					    : NULL;
 	int error = load(config, request, &replacement->old, &source, ret_error);
 
+	if (!error)
+		report->grants = describe_grants(config, was_closed, present, source.tree);
+	zk_grants_unref(present);
 	if (error)
 		return error;
 	report->zxid = tree_zxid(source.tree);
@@ -266,4 +317,5 @@ void restore_report_release(struct restore_report *report)
 {
 	free(report->data_aside);
 	free(report->log_aside);
+	free(report->grants);
 }

@@ -43,6 +43,7 @@ struct restore_report {
 	int64_t epoch;
 	char *data_aside; /* where the former data is; NULL: there was none */
 	char *log_aside;
+	char *grants; /* lines about the grants (restored_grants.h); it may be NULL */
 };
 
 /* dataDir and dataLogDir must exist. Release the report after a failure too. */

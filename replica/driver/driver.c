@@ -15,6 +15,7 @@
 #include "replica/driver/driver_clients.h"
 #include "replica/driver/driver_commit.h"
 #include "replica/driver/driver_feeds.h"
+#include "replica/driver/driver_grants.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_limits.h"
 #include "replica/driver/driver_listen.h"
@@ -64,6 +65,7 @@ struct whole {
 	struct driver_ports ports;
 	struct driver_feeds feeds;
 	struct driver_peers peers;
+	struct driver_grants grants;
 	struct driver_gather gather;
 
 	struct loop_hook hook;
@@ -335,6 +337,7 @@ static void run_turn(struct loop_hook *hook)
 					     driver->disk->awaits_commits);
 	driver_tend_wrong_tree(driver);
 	driver_reload_if_wanted(driver);
+	driver_follow_grants(driver);
 	driver_update_peers(driver);
 	driver_begin_history_if_due(driver);
 	undo_log_make_way(driver->undo_log, replica_partial_tree(driver->replica));
@@ -458,6 +461,7 @@ static struct driver *new_driver(struct loop *loop, const struct config *config)
 		.ports = &whole->ports,
 		.feeds = &whole->feeds,
 		.peers = &whole->peers,
+		.grants = &whole->grants,
 		.gather = &whole->gather,
 	};
 	driver->disk->intake = true;
@@ -540,6 +544,7 @@ static void release(struct driver *driver)
 	driver_close_clients(driver);
 	driver_unlisten(driver);
 	driver_close_peers(driver);
+	driver_close_grants(driver);
 	driver_close_sasl(driver);
 	if (driver->store && driver->replica)
 		remove_address(driver);

@@ -19,6 +19,7 @@
 #include "replica/driver/driver_peers.h"
 #include "replica/driver/driver_ports.h"
 #include "replica/driver/driver_store.h"
+#include "replica/driver/driver_words.h"
 #include "replica/driver/tls_setup.h"
 #include "replica/system/process.h"
 #include "src/base/log.h"
@@ -197,6 +198,9 @@ static bool answer(struct http_exchange *exchange, void *data)
 		return true;
 	}
 	driver_enter(driver);
+	/* The port's threads can't know this, because it changes with the tree. */
+	if (driver_is_closed(driver))
+		exchange->request.visitor.sees_names = exchange->request.visitor.is_super;
 	if (command && !command->run)
 		return answer_transfer(driver, command, exchange);
 	if (ask_history(driver, exchange))

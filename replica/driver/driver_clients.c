@@ -540,6 +540,16 @@ static void open_own_client(struct driver *driver, struct client_socket *client)
 		list_remove(&client->nascent);
 }
 
+/* A UID means something only on one machine, and the lookup is too slow for an open server. */
+static void identify_user(struct driver *driver, const struct client_socket *client)
+{
+	uid_t user;
+
+	if (!config_is_ensemble(driver->config) && driver_is_closed(driver) &&
+	    conn_is_local(client->conn) && conn_peer_user(client->conn, &user) == 0)
+		replica_client_set_user(driver->replica, client->id, user);
+}
+
 void driver_accept_client(struct listener *listener, struct conn *conn, void *data)
 {
 	struct driver *driver = data;
@@ -584,6 +594,7 @@ void driver_accept_client(struct listener *listener, struct conn *conn, void *da
 		replica_client_opened(driver->replica, client->id, conn_peer_host(conn));
 	if (conn_peer_subject(conn))
 		replica_client_certified(driver->replica, client->id, conn_peer_subject(conn));
+	identify_user(driver, client);
 	driver_pump(driver);
 }
 

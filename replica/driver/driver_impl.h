@@ -22,6 +22,7 @@
  *	driver_memory		the limit on the memory of all connections
  *	driver_turn		the clients' share of each turn of the loop
  *	driver_words		the four-letter words, which report on driver_ports.h
+ *	driver_grants		which servers may take part in a closed ensemble
  *	driver_clients		the connections of clients
  *	driver_listen		the client ports
  *	driver_feeds		learners that catch up from the log
@@ -79,6 +80,7 @@ struct driver {
 	struct driver_ports *ports;
 	struct driver_feeds *feeds;
 	struct driver_peers *peers;
+	struct driver_grants *grants;
 	struct driver_gather *gather;
 	struct driver_admin *admin; /* It is NULL before HTTP is opened and after it is closed. */
 };

@@ -10,6 +10,7 @@
 #include "replica/data/recovery.h"
 #include "replica/data/takeover.h"
 #include "replica/data/triage.h"
+#include "replica/driver/driver_grants.h"
 #include "replica/driver/driver_history.h"
 #include "replica/driver/driver_listen.h"
 #include "replica/driver/driver_store.h"
@@ -146,6 +147,7 @@ int driver_open_store(struct driver *driver, struct error *ret_error)
 	    config_is_ensemble(driver->config))
 		membership_warn_of_move(driver->config);
 	replica_set_metrics(driver->replica, driver->metrics);
+	driver_begin_grants(driver);
 	driver_follow_log_level(driver);
 	driver->disk->written = store_state(driver->store)->tree_zxid;
 	driver->disk->appended = 0;

@@ -161,6 +161,11 @@ struct past_job *driver_new_past_job(struct driver *driver, const struct auth_id
 		.begun_us = usec_monotonic(),
 		.owner = driver,
 	};
+	job->grants = server ? zk_grants_ref(server_grants(server))
+		      : tree ? granted_load_table(tree, config->initial_grants)
+			     : zk_grants_ref(config->initial_grants);
+	job->granted = granted_to(job->grants, ids);
+	job->sees_authors |= granted_is_admin(&job->granted);
 	job->applied_zxid = server ? server_applied(server) : job->tree_zxid;
 	buf_init(&job->requests, SIZE_MAX);
 	buf_init(&job->replies, SIZE_MAX);
@@ -174,6 +179,7 @@ void driver_free_past_job(struct past_job *job)
 	buf_release(&job->requests);
 	buf_release(&job->replies);
 	auth_release(&job->auth);
+	zk_grants_unref(job->grants);
 	blob_unref(job->erases);
 	free(job);
 }
@@ -214,7 +220,10 @@ bool driver_ask_past(struct driver *driver, const struct server_action *action,
 	struct past_job *job = driver_new_past_job(driver, &ids);
 	const struct server *server = replica_clients_server(driver->replica);
 
-	job->reads_all |= server && server_connection_may_erase(server, action->connection);
+	if (server && server_connection_may_erase(server, action->connection)) {
+		job->reads_all = true;
+		job->granted.rank = ZK_RIGHT_ADMIN;
+	}
 	buf_append(&job->requests, action->bytes.data, bytes_size(action->bytes));
 	prepare_owner(driver, job, conn);
 	job->asker.connection = action->connection;

@@ -9,6 +9,7 @@
 #include "replica/data/takeover.h"
 #include "replica/driver/descriptors.h"
 #include "replica/driver/driver_feeds.h"
+#include "replica/driver/driver_grants.h"
 #include "replica/driver/driver_sasl.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
@@ -190,6 +191,11 @@ static bool is_notification(struct bytes frame)
 	return notification_read(frame, &notification) == 0;
 }
 
+static const char *refuse_voter(int64_t sid, const struct conn *conn, struct bytes vote, void *data)
+{
+	return driver_refuse_voter(data, sid, conn, vote);
+}
+
 static void on_notification(int64_t sid, struct bytes frame, void *data)
 {
 	struct driver *driver = data;
@@ -348,12 +354,15 @@ static void end_silent_snapshot(struct driver *driver)
 static size_t on_link_bytes(zab_link_t link, struct bytes bytes, void *data)
 {
 	struct driver *driver = data;
+	int64_t leader;
 	size_t used;
 
 	if (driver_is_over(driver))
 		return bytes_size(bytes);
 	driver_enter(driver);
-	if (!peers_links_has(driver->peers->links, link))
+	leader = link == driver->peers->leader_link ? driver->peers->leader_sid : -1;
+	if (!peers_links_has(driver->peers->links, link) ||
+	    !driver_admit_link(driver, link, leader, bytes))
 		return bytes_size(bytes);
 	used = replica_link_bytes(driver->replica, link, bytes);
 	driver_pump(driver);
@@ -423,6 +432,7 @@ bool driver_perform_peer(struct driver *driver, const struct zab_action *action)
 		peers_links_unlisten(driver->peers->links);
 		return true;
 	case ZAB_CONNECT:
+		driver->peers->leader_sid = action->sid;
 		driver->peers->connect_count++;
 		if (action->is_master)
 			peers_links_connect_as_observer(driver->peers->links, action->sid,
@@ -511,6 +521,7 @@ static void open_links(struct driver *driver, const struct peers_places *places)
 	};
 
 	driver->peers->links = peers_links_new(driver->loop, &options, &events, driver);
+	driver->grants->peers_links = driver->peers->links;
 }
 
 static int open_election(struct driver *driver, const struct peers_places *places,
@@ -518,6 +529,7 @@ static int open_election(struct driver *driver, const struct peers_places *place
 {
 	static const struct peers_election_events events = {
 		.is_notification = is_notification,
+		.refuse = refuse_voter,
 		.notification = on_notification,
 		.reach = on_reach,
 		.idle = on_idle,
@@ -631,7 +643,7 @@ void driver_close_peers(struct driver *driver)
 	driver_end_feeds(driver);
 	peers_links_free(driver->peers->links);
 	peers_election_close(driver->peers->election);
-	driver->peers->links = NULL;
+	driver->peers->links = driver->grants->peers_links = NULL;
 	driver->peers->election = NULL;
 	driver->peers->leader_link = ZAB_LINK_NONE;
 }

@@ -15,6 +15,7 @@ struct driver_peers {
 	bool is_joining;        /* No committed configuration is known to have had this server. */
 	struct list streams;    /* These snapshots are on their way to learners. */
 	zab_link_t leader_link; /* It is ZAB_LINK_NONE while there is no link to a leader. */
+	int64_t leader_sid;     /* The last link to a leader was dialed to this server. */
 	zab_link_t lost_link;   /* This link's end is being reported, unless the replica ends it. */
 	msec_t leader_read_ms;  /* The last bytes from the leader were read at this time. */
 	uint64_t connect_count; /* It counts the core's orders to connect and to disconnect. */

@@ -37,11 +37,31 @@ static int64_t first_expiry_s(const struct tls_context *one, const struct tls_co
 	return one_s == 0 || (other_s != 0 && other_s < one_s) ? other_s : one_s;
 }
 
+bool driver_is_closed(const struct driver *driver)
+{
+	const struct tree *tree = replica_tree(driver->replica);
+
+	return driver->config->initial_grants || (tree && granted_find_table(tree));
+}
+
+static bool is_unlimited(const struct driver *driver, const struct client_socket *client)
+{
+	const struct server *server = replica_clients_server(driver->replica);
+	struct auth_ids ids = replica_client_ids(driver->replica, client->id);
+	struct granted granted;
+
+	if (!server)
+		return !driver_is_closed(driver);
+	granted = granted_to(server_grants(server), &ids);
+	return granted_is_unlimited(&granted);
+}
+
 void driver_monitor(const struct driver *driver, struct monitor *monitor)
 {
 	msec_t now_ms = loop_now_ms(driver->loop);
 
 	*monitor = (struct monitor){
+		.is_closed = driver_is_closed(driver),
 		.version = fourletter_version(),
 		.proposals = driver->measures->proposals,
 		.connection_count = driver->ports->clients.count,
@@ -105,6 +125,7 @@ bool driver_answer_word(struct driver *driver, struct client_socket *client, con
 	view = look(driver, &monitor);
 	view.rest = rest;
 	view.is_admitted = replica_client_is_admitted(driver->replica, client->id);
+	view.is_restricted = !is_unlimited(driver, client);
 	if (fourletter_begin_listing(&driver->ports->fourletter, word, &view, &state)) {
 		client->listing = mem_alloc(sizeof(*client->listing));
 		*client->listing = (struct word_listing){.client = client, .state = state};

@@ -20,4 +20,7 @@ void driver_forget_word(struct client_socket *client);
 /* Fill in everything that monitoring asks for, except the figures of the process. */
 void driver_monitor(const struct driver *driver, struct monitor *monitor);
 
+/* Return whether grants are enforced. */
+bool driver_is_closed(const struct driver *driver);
+
 #endif

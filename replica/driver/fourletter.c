@@ -395,6 +395,7 @@ struct word {
 	/* A listing has its first step instead. */
 	void (*begin)(struct fourletter_listing *listing, const struct fourletter_view *view,
 		      struct buf *answer);
+	bool needs_no_grant;
 };
 
 /* FourLetterCommands */
@@ -406,20 +407,20 @@ static const struct word words[] = {
 	{"dump", .begin = fourletter_dump},
 	{"envi", .answer = answer_envi},
 	{"gtmk", .answer = answer_gtmk},
-	{"ruok", .answer = answer_ruok},
+	{"ruok", .answer = answer_ruok, .needs_no_grant = true},
 	{"stmk", .answer = answer_stmk},
 	{"srst", .answer = answer_srst},
-	{"srvr", .answer = answer_srvr},
+	{"srvr", .answer = answer_srvr, .needs_no_grant = true},
 	{"stat", .begin = begin_stat},
 	{"wchc", .begin = begin_wchc},
 	{"wchp", .begin = begin_wchp},
 	{"wchs", .answer = answer_wchs},
-	{"mntr", .answer = answer_mntr},
-	{"isro", .answer = answer_isro},
+	{"mntr", .answer = answer_mntr, .needs_no_grant = true},
+	{"isro", .answer = answer_isro, .needs_no_grant = true},
 	{"hash", .answer = answer_hash},
-	{"ftfl", .answer = answer_ftfl},
-	{"apiv", .answer = answer_apiv},
-	{ENSEMBLE_WORD, .answer = answer_ensemble},
+	{"ftfl", .answer = answer_ftfl, .needs_no_grant = true},
+	{"apiv", .answer = answer_apiv, .needs_no_grant = true},
+	{ENSEMBLE_WORD, .answer = answer_ensemble, .needs_no_grant = true},
 };
 
 enum { WORD_COUNT = sizeof(words) / sizeof(words[0]) };
@@ -460,6 +461,11 @@ void fourletter_init(struct fourletter *fourletter, const char *whitelist)
 	}
 }
 
+static bool lacks_grant(const struct word *word, const struct fourletter_view *view)
+{
+	return !word->needs_no_grant && view->is_restricted;
+}
+
 void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		       const struct fourletter_view *view, struct buf *answer)
 {
@@ -472,6 +478,9 @@ void fourletter_answer(const struct fourletter *fourletter, const char word[4],
 		buf_append_text(answer, ENSEMBLE_NEEDS_LOGIN);
 	else if (!is_allowed)
 		buf_printf(answer, "%.4s is not executed because it is not in the whitelist.\n",
+			   word);
+	else if (lacks_grant(&words[index], view))
+		buf_printf(answer, "%.4s is not executed because it needs the right admin.\n",
 			   word);
 	else if (!strstr(answered_always, words[index].name) && !replica_is_serving(view->replica))
 		buf_append_text(answer, not_serving);
@@ -486,7 +495,7 @@ bool fourletter_begin_listing(const struct fourletter *fourletter, const char wo
 	int index = find_word(word);
 
 	if (!words[index].begin || !(fourletter->allowed >> index & 1) ||
-	    !replica_is_serving(view->replica))
+	    lacks_grant(&words[index], view) || !replica_is_serving(view->replica))
 		return false;
 	*listing = (struct fourletter_listing){.step = words[index].begin};
 	return true;

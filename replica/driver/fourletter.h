@@ -16,7 +16,8 @@
  *
  * 4lw.commands.whitelist says which are executed: a comma list, or '*' for all;
  * srvr always is. So is ENSEMBLE_WORD, except for clients that enforced authentication
- * refuses: they get it only if the list names it.
+ * refuses: they get it only if the list names it. In a closed ensemble, only administrators get
+ * more than the server's health.
  */
 struct fourletter {
 	uint32_t allowed; /* a bit a word, in the order of the table */
@@ -43,6 +44,7 @@ struct fourletter_view {
 	int64_t *trace_mask;  /* at first FOURLETTER_TRACE_MASK */
 	struct bytes rest;    /* what came with the word */
 	bool is_admitted;     /* replica_client_is_admitted */
+	bool is_restricted;   /* The ensemble is closed, and this is no administrator. */
 	msec_t now_ms;
 	msec_t wall_ms;
 };

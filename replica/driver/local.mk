@@ -10,6 +10,7 @@ replica_driver_libdriver_a_SOURCES = \
 	%D%/driver_clients.c %D%/driver_clients.h \
 	%D%/driver_commit.c %D%/driver_commit.h \
 	%D%/driver_feeds.c %D%/driver_feeds.h \
+	%D%/driver_grants.c %D%/driver_grants.h \
 	%D%/driver_history.c %D%/driver_history.h \
 	%D%/driver_impl.c %D%/driver_impl.h \
 	%D%/driver_limits.c %D%/driver_limits.h \

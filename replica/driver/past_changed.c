@@ -126,6 +126,8 @@ static bool note_change(struct search *search, const struct undo_log_change *cha
 	bool is_of_value = change->opcode == ZK_OP_SET_DATA;
 	struct trace *trace;
 
+	if (granted_at(&search->job->granted, change->path) == ZK_RIGHT_NONE)
+		return true;
 	/* The history has looked up an ACL that the record omits. */
 	if (change->acls.encoded.size >= UNDO_LOG_LONG_SIZE && !count_lookup(search))
 		return false;
@@ -268,6 +270,8 @@ static bool list_znodes(struct search *search, struct buf *list, int32_t *count)
 /* The loop has already refused a question that has waited for too long. */
 static bool may_begin(struct search *search)
 {
+	if (granted_at(&search->job->granted, search->question->path) == ZK_RIGHT_NONE)
+		return refuse(search, "no grant covers the path");
 	if (!search->reader)
 		return refuse(search, "the server keeps no history");
 	return usec_monotonic() - search->job->begun_us < ZK_CHANGED_WAIT_MS_MAX * 1000LL ||

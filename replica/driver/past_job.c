@@ -118,10 +118,13 @@ static int resolve(struct past_inquiry *inquiry)
 static int inquire(struct past_inquiry *inquiry)
 {
 	const struct zk_past_question *question = &inquiry->question;
+	struct bytes path = question->kind == ZK_PAST_RESOLVE ? bytes_of_text("/") : question->path;
 	int error;
 
-	if (question->kind != ZK_PAST_RESOLVE && !zk_path_is_valid(question->path))
+	if (!zk_path_is_valid(path))
 		return error_set(&inquiry->message, -EINVAL, "The path is not valid");
+	if (granted_at(&inquiry->job->granted, path) == ZK_RIGHT_NONE)
+		return error_set(&inquiry->message, -EACCES, "No grant covers this path");
 	if (question->kind == ZK_PAST_LOG)
 		return past_read_log(inquiry);
 	error = resolve(inquiry);
@@ -338,8 +341,10 @@ void past_job_run(struct past_job *job, struct undo_log_reader *reader)
 		struct past_inquiry inquiry = {.job = job, .reader = reader, .due_us = due_us};
 
 		buf_init(&inquiry.scratch, SIZE_MAX);
+		buf_init(&inquiry.names, SIZE_MAX);
 		append_reply(&inquiry, &requests, &job->replies);
 		buf_release(&inquiry.scratch);
+		buf_release(&inquiry.names);
 	} while (jute_left(&requests) > 0 && job->replies.size < TURN_SIZE_MAX &&
 		 usec_monotonic() < due_us);
 }

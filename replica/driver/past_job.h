@@ -3,7 +3,7 @@
 
 #include "replica/history/undo_log.h"
 #include "replica/metrics/metrics.h"
-#include "replica/tree/auth.h"
+#include "replica/tree/granted.h"
 #include "src/base/blob.h"
 #include "src/base/list.h"
 #include "src/zk/changed.h"
@@ -41,6 +41,8 @@ struct past_job {
 
 	struct auth auth;
 	const struct auth_rules *rules;
+	struct zk_grants *grants; /* or NULL */
+	struct granted granted;
 	bool reads_all; /* skipACL, the super user, or an owner who erases */
 	bool sees_authors;
 	bool has_extended_types;
@@ -76,6 +78,7 @@ struct past_inquiry {
 	struct zk_past_answer answer;
 	struct error message;
 	struct buf scratch;
+	struct buf names; /* of the children that lead to grants */
 };
 
 /* Each returns 0 or an error of undo_log.h, or -EACCES, with a sentence in inquiry->message. */

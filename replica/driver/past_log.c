@@ -107,6 +107,8 @@ static int may_see(struct listing *listing, const struct undo_log_change *change
 {
 	int result;
 
+	if (granted_at(&listing->inquiry->job->granted, change->path) < ZK_RIGHT_READ)
+		return 0;
 	if (listing->inquiry->job->reads_all)
 		return 1;
 	result = past_may_read(listing->inquiry, change->path, change->czxid, &change->acls);

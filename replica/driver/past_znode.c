@@ -6,6 +6,7 @@
 #include "src/zk/acl_mask.h"
 #include "src/zk/erase.h"
 #include "src/zk/opcode.h"
+#include "src/zk/path.h"
 
 static void set_kind(const struct past_job *job, session_id_t owner, struct zk_past_znode *znode)
 {
@@ -55,6 +56,36 @@ static int add_children(struct past_inquiry *inquiry)
 	return error;
 }
 
+/* An ancestor of a grant shows no value, and only the children that lead to grants. */
+static int describe_ancestor(struct past_inquiry *inquiry)
+{
+	const struct zk_past_question *question = &inquiry->question;
+	struct zk_past_znode *znode = &inquiry->answer.znode;
+	struct granted_cursor cursor = {0};
+	struct undo_log_znode found;
+	struct bytes child;
+
+	znode->stat.data_length = znode->stat.num_children = 0;
+	znode->perms = ZK_PERM_READ;
+	znode->data = question->parts & ZK_PAST_DATA ? bytes_of("", 0) : BYTES_NULL;
+	while (granted_next_child(&inquiry->job->granted, question->path, &cursor, &child)) {
+		int error = undo_log_read_metadata(inquiry->reader, inquiry->answer.zxid, child,
+						   &found, &inquiry->message);
+
+		if (error == -ENOENT)
+			continue;
+		if (error < 0)
+			return error;
+		jute_write_ustring(&inquiry->names, zk_path_name(child));
+		znode->stat.num_children++;
+	}
+	inquiry->message.text[0] = '\0';
+	if (question->parts & ZK_PAST_CHILDREN)
+		znode->children = (struct jute_strings){.count = znode->stat.num_children,
+							.encoded = buf_bytes(&inquiry->names)};
+	return 0;
+}
+
 static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *found,
 		    const struct undo_log_last_acls *last)
 {
@@ -62,6 +93,7 @@ static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *f
 	struct zk_past_znode *znode = &inquiry->answer.znode;
 	int32_t enough =
 		question->parts == ZK_PAST_ACL ? ZK_PERM_READ | ZK_PERM_ADMIN : ZK_PERM_READ;
+	bool only_passes = granted_at(&inquiry->job->granted, question->path) == ZK_RIGHT_PASS;
 	int32_t then = past_granted(inquiry->job, &found->acls, ZK_PERM_ALL);
 	int32_t always =
 		past_granted_last(inquiry->job, last, then & (ZK_PERM_READ | ZK_PERM_ADMIN));
@@ -91,10 +123,10 @@ static int describe(struct past_inquiry *inquiry, const struct undo_log_znode *f
 		znode->acls = found->acls;
 		znode->last_acls = last->own;
 		znode->newest_acls = last->newest;
-		if (!(always & ZK_PERM_ADMIN))
+		if (only_passes || !(always & ZK_PERM_ADMIN))
 			mask_acls(znode, &inquiry->scratch);
 	}
-	return add_children(inquiry);
+	return only_passes ? describe_ancestor(inquiry) : add_children(inquiry);
 }
 
 /* The znode may have been made private before it was deleted. Its name and size stay known. */

@@ -191,12 +191,39 @@ __attribute__((format(printf, 2, 3))) static void refuse(struct wire *wire, cons
 	wire_drop(wire, why);
 }
 
+static const char *find_refusal(const struct wire *wire, int64_t sid, struct bytes vote)
+{
+	const struct peers_election *peers = wire->peers;
+
+	return peers->events.refuse ? peers->events.refuse(sid, wire->conn, vote, peers->data)
+				    : NULL;
+}
+
+/* Return whether the wire is gone. So may its peer be. */
+static bool refuse_if_kept_out(struct wire *wire, int64_t sid, struct bytes vote)
+{
+	const char *why = find_refusal(wire, sid, vote);
+	struct peer *peer = wire->peer;
+
+	if (!why)
+		return false;
+	refuse(wire, "server %" PRId64 " %s", sid, why);
+	if (peer && peer->server)
+		peer_tell_reach_if_news(peer, ELECTION_UNREACHABLE);
+	else if (peer)
+		peer_forget_if_stranger(peer);
+	return true;
+}
+
 /* ---- sending ---- */
 
 static void write_frame(struct wire *wire, const struct buf *message)
 {
-	size_t begin = conn_frame_begin(wire->conn);
+	size_t begin;
 
+	if (find_refusal(wire, wire->peer->sid, BYTES_NULL))
+		return;
+	begin = conn_frame_begin(wire->conn);
 	conn_write(wire->conn, buf_bytes(message));
 	conn_frame_end(wire->conn, begin);
 	conn_flush(wire->conn);
@@ -429,6 +456,8 @@ static size_t take_initiation(struct wire *wire, struct bytes bytes)
 		refuse(wire, "its first message is not an election message");
 		return bytes_size(bytes);
 	}
+	if (refuse_if_kept_out(wire, initiation.sid, BYTES_NULL))
+		return bytes_size(bytes);
 	if (initiation.address_count > 0)
 		wire->election_port = initiation.addresses[0].port;
 	if (sasl) {
@@ -488,6 +517,8 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 	if (size - LENGTH_SIZE < length)
 		return 0;
 	frame = bytes_of(data + LENGTH_SIZE, length);
+	if (wire == peer->wire && refuse_if_kept_out(wire, peer->sid, BYTES_NULL))
+		return size;
 	if (wire_take_probe(wire, frame) || wire->awaits_refusal)
 		return LENGTH_SIZE + length;
 	if (!is_notification(peers, frame)) {
@@ -496,6 +527,8 @@ static size_t take_frame(struct wire *wire, struct bytes bytes)
 		peer_forget_if_stranger(peer);
 		return size;
 	}
+	if (refuse_if_kept_out(wire, peer->sid, frame))
+		return size;
 	wire_note_frame(wire, frame);
 	peer_ask_if_found(peer);
 	peer_dial_if_wanted(peer);

@@ -104,6 +104,11 @@ struct peers_election_options {
 struct peers_election_events {
 	/* Is that frame a notification? Who sends another is refused. NULL: each is. */
 	bool (*is_notification)(struct bytes frame);
+	/*
+	 * Return why that server is kept out, as the rest of a sentence about it; or NULL. The
+	 * vote is null before there is one. Without this event, nobody is kept out.
+	 */
+	const char *(*refuse)(int64_t sid, const struct conn *conn, struct bytes vote, void *data);
 	/* A frame of sid's, without its length; valid during the call. */
 	void (*notification)(int64_t sid, struct bytes frame, void *data);
 	/*

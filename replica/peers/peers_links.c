@@ -743,6 +743,13 @@ const char *peers_links_address(const struct peers_links *links, zab_link_t id)
 	return link ? conn_peer(link->conn) : "";
 }
 
+const struct conn *peers_links_conn(const struct peers_links *links, zab_link_t id)
+{
+	struct link *link = find_link(links, id);
+
+	return link ? link->conn : NULL;
+}
+
 bool peers_links_get_traffic(const struct peers_links *links, zab_link_t id,
 			     struct peers_links_traffic *ret_traffic)
 {

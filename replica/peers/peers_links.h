@@ -127,6 +127,8 @@ void peers_links_close_clogged(struct peers_links *links, zab_link_t exempt, siz
 bool peers_links_has(const struct peers_links *links, zab_link_t link);
 /* "/127.0.0.1:40000"; "" if it is gone. */
 const char *peers_links_address(const struct peers_links *links, zab_link_t link);
+/* Return NULL if it is gone. */
+const struct conn *peers_links_conn(const struct peers_links *links, zab_link_t link);
 /* What went over a link. */
 struct peers_links_traffic {
 	msec_t opened_ms;

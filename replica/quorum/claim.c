@@ -19,6 +19,8 @@ void claim_write(struct buf *buf, const struct claim *claim)
 	voter_sets_write_end(buf, &claim->voter_sets);
 	jute_write_ustring(buf, claim->version);
 	jute_write_long(buf, (int64_t)claim->process_id);
+	if (claim->has_grants)
+		jute_write_boolean(buf, true);
 }
 
 enum claim_kind claim_read(struct bytes bytes, struct claim *ret_claim)
@@ -46,6 +48,7 @@ enum claim_kind claim_read(struct bytes bytes, struct claim *ret_claim)
 		return CLAIM_UNSUPPORTED;
 	}
 	claim.standing = (enum zab_standing)standing;
+	claim.has_grants = jute_read_boolean(&reader);
 	claim.part = (enum claim_part)part;
 	*ret_claim = claim;
 	return CLAIM_VALID;

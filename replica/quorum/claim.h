@@ -25,7 +25,7 @@ enum claim_part {
  *	int "zkfs" | int standing | int part | int acceptedEpoch | int currentEpoch |
  *	long logged | int count, count * (long zxid, long hash) | identity (quorum/identity.h) |
  *	voter sets (quorum/voter_set.h) | the end of the voter sets | ustring version |
- *	long process ID
+ *	long process ID | bool has_grants
  *
  * A later release may append fields. It must send a new standing or part in such a field, with a
  * known one in the old place, because an unknown value makes the claim unsupported.
@@ -42,6 +42,7 @@ struct claim {
 	struct voter_sets voter_sets;
 	struct bytes version; /* of its program */
 	uint64_t process_id;  /* See zab/destination.h. */
+	bool has_grants;      /* It enforces them (src/zk/grants.h). 1.3.0 omits this. */
 };
 
 enum claim_kind {

@@ -197,6 +197,7 @@ static void read_extension(struct jute_reader *reader, struct zab_learner_info *
 		info->version = release_name_of_refused(info->version);
 	info->trunc_floor = jute_read_long(reader);
 	info->has_readers = jute_read_boolean(reader);
+	info->has_grants = jute_read_boolean(reader);
 }
 
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info)
@@ -231,6 +232,8 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 	jute_write_long(buf, (int64_t)info->destination.process_id);
 	jute_write_long(buf, info->trunc_floor);
 	jute_write_boolean(buf, info->has_readers);
+	if (info->has_grants)
+		jute_write_boolean(buf, true);
 }
 
 struct zab_leader_info zab_leader_info_read(struct bytes data)
@@ -242,6 +245,7 @@ struct zab_leader_info zab_leader_info_read(struct bytes data)
 	info.identity = identity_read(&reader);
 	info.voter_sets = voter_sets_read(&reader);
 	info.process_id = (uint64_t)jute_read_long(&reader);
+	info.has_grants = jute_read_boolean(&reader) && info.process_id != 0;
 	return info;
 }
 
@@ -255,6 +259,8 @@ void zab_leader_info_write(struct buf *buf, const struct zab_leader_info *info)
 		return;
 	voter_sets_write_end(buf, &info->voter_sets);
 	jute_write_long(buf, (int64_t)info->process_id);
+	if (info->has_grants)
+		jute_write_boolean(buf, true);
 }
 
 int zab_heartbeat_read(struct bytes data, struct zab_heartbeat *ret_heartbeat)

@@ -99,7 +99,7 @@ struct zab_learner_info {
 	 * The rest follows what Apache's leader reads, and is not sent if the version is empty:
 	 *
 	 *	int "zkfs" | ustring version | int ZAB_HEARTBEAT or 0 | long process ID |
-	 *	long, long destination | long trunc_floor | bool has_readers
+	 *	long, long destination | long trunc_floor | bool has_readers | bool has_grants
 	 *
 	 * If it can't be read, release_is_unsupported holds for the version (quorum/release.h).
 	 */
@@ -114,6 +114,7 @@ struct zab_learner_info {
 	zxid_t trunc_floor;
 	/* It knows READERS. A leader that does too says so in the zxid field of UPTODATE. */
 	bool has_readers;
+	bool has_grants; /* as in a claim (quorum/claim.h) */
 };
 /* 0 or -EBADMSG: less than 12 bytes; peers before 3.4 are not spoken to. */
 int zab_learner_info_read(struct bytes data, struct zab_learner_info *ret_info);
@@ -122,7 +123,8 @@ void zab_learner_info_write(struct buf *buf, const struct zab_learner_info *info
 /* ---- data of LEADERINFO ---- */
 
 /*
- *	int protocol version | identity | voter sets | the end of the voter sets | long process ID
+ *	int protocol version | identity | voter sets | the end of the voter sets | long process ID |
+ *	bool has_grants
  *
  * The data ends after the last field that is set. Apache's learners read only the first.
  */
@@ -130,8 +132,9 @@ struct zab_leader_info {
 	struct identity identity;
 	struct voter_sets voter_sets;
 	uint64_t process_id;
+	bool has_grants; /* It is sent only with a process ID. */
 };
-enum { ZAB_LEADER_INFO_SIZE_MAX = 4 + IDENTITY_SIZE + VOTER_SETS_SIZE_MAX + 8 };
+enum { ZAB_LEADER_INFO_SIZE_MAX = 4 + IDENTITY_SIZE + VOTER_SETS_SIZE_MAX + 9 };
 /* Missing fields are 0, and further bytes are ignored. */
 struct zab_leader_info zab_leader_info_read(struct bytes data);
 void zab_leader_info_write(struct buf *buf, const struct zab_leader_info *info);

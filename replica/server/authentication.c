@@ -1,6 +1,7 @@
 #include "replica/server/authentication.h"
 
 #include "replica/server/action.h"
+#include "replica/server/grants.h"
 #include "replica/server/limiting.h"
 #include "replica/server/reply.h"
 #include "src/base/assert.h"
@@ -52,6 +53,8 @@ static void take_auth(struct server *server, struct connection *connection, int6
 		code = auth_add(&connection->auth, &server->config.auth, packet.scheme,
 				packet.auth);
 	if (code != ZK_BADARGUMENTS && !check_ids_size(server, connection))
+		code = ZK_AUTHFAILED;
+	if (code == ZK_OK && !grants_review(server, connection))
 		code = ZK_AUTHFAILED;
 	if (!reader.error && bytes_equal_text(packet.scheme, "ensemble") &&
 	    auth_has_scheme(&server->config.auth, "ensemble"))
@@ -141,7 +144,7 @@ void authentication_take_sasl_step(struct server *server, struct connection *con
 		if (is_sasl_super_user(server, step->id))
 			auth_add_id(&connection->auth, "super", bytes_of("", 0));
 	}
-	if (!check_ids_size(server, connection)) {
+	if (!check_ids_size(server, connection) || !grants_review(server, connection)) {
 		answer_sasl(server, connection, xid, ZK_AUTHFAILED, BYTES_NULL);
 		return;
 	}

@@ -5,6 +5,7 @@
 #include "replica/server/barrier.h"
 #include "replica/server/establish.h"
 #include "replica/server/forward.h"
+#include "replica/server/grants.h"
 #include "replica/server/hold.h"
 #include "replica/server/intake.h"
 #include "replica/server/learners.h"
@@ -225,6 +226,8 @@ static void apply_counted(struct server *server, const struct txn *txn)
 
 void commit_apply(struct server *server, const struct txn *txn)
 {
+	bool changes_grants;
+
 	if (server->role.kind == SERVER_LEARNER)
 		settle_syncs(server, txn);
 	if (MUTATES(server, SERVER_MUTATION_CLOSE_UNAPPLIED) &&
@@ -242,6 +245,7 @@ void commit_apply(struct server *server, const struct txn *txn)
 				      server->config.audit_user);
 	barrier_before_apply(server, txn);
 	apply_counted(server, txn);
+	changes_grants = grants_note_applied(server, txn);
 	if (txn->header.type == ZK_OP_SET_ACL)
 		server->acl_zxid = txn->header.zxid;
 	watching_count_told(server);
@@ -260,6 +264,10 @@ void commit_apply(struct server *server, const struct txn *txn)
 		move_note_error(server, txn);
 	barrier_after_apply(server, txn);
 	answer_origin(server, txn);
+	if (changes_grants)
+		grants_close_outdated(server);
+	if (changes_grants && server->role.proposer)
+		proposal_store_grants(server);
 	follow_session(server, txn);
 	answer_syncs(server);
 	if (server->role.learners)

@@ -29,6 +29,7 @@ void connection_open(struct server *server, connection_id_t id, const char *addr
 	list_init(&connection->queue);
 	list_init(&connection->backlog);
 	auth_init(&connection->auth, bytes_of_text(address));
+	connection->granted = granted_to(server->grants.table, &AUTH_IDS_NONE);
 	buf_init(&connection->sasl_token, SIZE_MAX); /* no more than a frame */
 	buf_init(&connection->past_batch, SIZE_MAX);
 	watcher_init(&connection->watcher);
@@ -56,9 +57,9 @@ void connection_free(struct server *server, struct connection *connection)
 	list_for_each_safe (&connection->backlog, at)
 		free(list_item(at, struct backlog_frame, link));
 	auth_release(&connection->auth);
-	if (connection->erase_auth)
-		auth_release(connection->erase_auth);
-	free(connection->erase_auth);
+	if (connection->owner_auth)
+		auth_release(connection->owner_auth);
+	free(connection->owner_auth);
 	buf_release(&connection->sasl_token);
 	buf_release(&connection->past_batch);
 	buf_release(&connection->out);

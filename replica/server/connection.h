@@ -6,6 +6,7 @@
 #include "replica/server/readers.h"
 #include "replica/server/server.h"
 #include "replica/tree/auth.h"
+#include "replica/tree/granted.h"
 #include "replica/tree/watch.h"
 #include "src/base/buf.h"
 #include "src/base/heap.h"
@@ -162,9 +163,11 @@ struct connection {
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */
 	zxid_t unreported_zxid;  /* its watches may have missed this change (zk/unreported.h) */
 	struct auth auth;
-	struct auth *erase_auth; /* NULL, or the ids for its records of erases (past.h) */
-	int64_t sasl_xid;        /* while PAUSE_SASL, as is the next */
-	struct buf sasl_token;   /* SERVER_SASL names it */
+	struct auth *owner_auth; /* NULL, or its ids as the server's owner (past.h) */
+	struct granted granted;
+	bool has_outdated_rights; /* It is about to be closed (grants.h). */
+	int64_t sasl_xid;         /* while PAUSE_SASL, as is the next */
+	struct buf sasl_token;    /* SERVER_SASL names it */
 	struct watcher watcher;
 	struct list queue; /* struct queued */
 	size_t queue_count;

@@ -4,6 +4,7 @@
 
 #include "replica/metrics/operations.h"
 #include "replica/server/forward.h"
+#include "replica/server/grants.h"
 #include "replica/server/keeper.h"
 #include "replica/server/lease.h"
 #include "replica/server/limiting.h"
@@ -31,7 +32,7 @@ static void respond(struct server *server, struct connection *connection, bool i
 	};
 
 	if (is_valid)
-		session_password(connection->session_id, password);
+		grants_make_password(server, connection->session_id, password);
 	zk_connect_response_write(reply_begin_bare(server, connection), &response);
 	reply_end(server, connection);
 }
@@ -175,14 +176,6 @@ static void begin_session(struct server *server, struct connection *connection)
 	establish_create_session(server, connection);
 }
 
-static bool is_password(session_id_t session_id, struct bytes password)
-{
-	uint8_t expected[ZK_PASSWORD_SIZE];
-
-	session_password(session_id, expected);
-	return bytes_equal(password, bytes_of(expected, sizeof(expected)));
-}
-
 static void revalidate(struct server *server, struct connection *connection,
 		       session_id_t session_id)
 {
@@ -236,12 +229,15 @@ static void resume_session(struct server *server, struct connection *connection,
 		connection_close(server, connection, "its session can't be validated here");
 		return;
 	}
-	/* Before the password is looked at, as Java has it. */
+	/* Apache closes the earlier connection first, so any client can disconnect any other. */
+	if (connection->granted.rank == ZK_RIGHT_REVOKED ||
+	    !grants_is_password(server, request->session_id, request->password)) {
+		turn_away(server, connection);
+		return;
+	}
 	if (earlier)
 		connection_close(server, earlier, "its session has a newer connection");
-	if (!is_password(request->session_id, request->password))
-		turn_away(server, connection);
-	else if (server->role.kind == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
+	if (server->role.kind == SERVER_LEARNER && server->hold.phase != HOLD_LEADERLESS)
 		revalidate(server, connection, request->session_id);
 	else if (session_touch(&server->tracker, request->session_id, connection->timeout_ms,
 			       server->now_ms))
@@ -342,6 +338,7 @@ void establish_connect(struct server *server, struct connection *connection, str
 		return;
 	}
 	list_remove(&connection->unestablished);
+	(void)grants_review(server, connection); /* A revoked client gets NOAUTH for everything. */
 	connection->has_xid_64 = request.has_xid_64;
 	connection->has_read_only = request.has_read_only;
 	connection->is_read_only = is_read_only(server, connection, &request);

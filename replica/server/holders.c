@@ -175,7 +175,8 @@ static void report(struct server *server, struct connection *connection, zxid_t 
 	const struct znode *znode = tree_find(server->tree, note.path);
 	struct zk_acls acls;
 
-	if (!znode || connection->session_id == server->readers.author)
+	if (!znode || connection->session_id == server->readers.author ||
+	    granted_at(&connection->granted, note.path) == ZK_RIGHT_NONE)
 		return;
 	acls = acl_list_acls(znode->acls);
 	if (!authentication_permits(server, connection, &acls, ZK_PERM_READ))

@@ -15,6 +15,7 @@ server_sources = \
 	%D%/establish.c %D%/establish.h \
 	%D%/forecast.c %D%/forecast.h \
 	%D%/forward.c %D%/forward.h \
+	%D%/grants.c %D%/grants.h \
 	%D%/hold.c %D%/hold.h \
 	%D%/holders.c %D%/holders.h \
 	%D%/intake.c %D%/intake.h \

@@ -2,6 +2,7 @@
 
 #include "replica/metrics/operations.h"
 #include "replica/server/action.h"
+#include "replica/server/grants.h"
 #include "replica/server/queue.h"
 #include "replica/server/reply.h"
 #include "replica/server/usage.h"
@@ -196,25 +197,32 @@ void server_connection_allow_erase(struct server *server, connection_id_t id)
 	struct connection *connection = connection_find(server, id);
 	struct auth_ids ids;
 
-	if (!connection || connection->erase_auth)
+	if (!connection || connection->owner_auth)
 		return;
 	ids = auth_get_ids(&connection->auth);
-	connection->erase_auth = mem_alloc(sizeof(*connection->erase_auth));
-	auth_init(connection->erase_auth, auth_ids_address(&ids));
-	auth_add_id(connection->erase_auth, "super", bytes_of_text("owner"));
+	connection->owner_auth = mem_alloc(sizeof(*connection->owner_auth));
+	auth_init(connection->owner_auth, auth_ids_address(&ids));
+	auth_add_id(connection->owner_auth, "super", bytes_of_text("owner"));
+	(void)grants_review(server, connection); /* The owner is never revoked. */
 }
 
 bool server_connection_may_erase(const struct server *server, connection_id_t id)
 {
 	const struct connection *connection = connection_find(server, id);
 
-	return connection && connection->erase_auth;
+	return connection && connection->owner_auth;
+}
+
+static bool is_owners_path(int32_t opcode, struct bytes path)
+{
+	return bytes_equal_text(path, ZK_GRANTS_PATH) ||
+	       (zk_opcode_is_create(opcode) &&
+		zk_path_is_within(path, bytes_of_text(ZK_PAST_ERASED_PATH)));
 }
 
 struct auth_ids past_ids_for(const struct connection *connection, int32_t opcode, struct bytes body)
 {
-	bool is_erase = connection->erase_auth && zk_opcode_is_create(opcode) &&
-			zk_path_is_within(system_path_of(body), bytes_of_text(ZK_PAST_ERASED_PATH));
+	bool is_for_owner = connection->owner_auth && is_owners_path(opcode, system_path_of(body));
 
-	return auth_get_ids(is_erase ? connection->erase_auth : &connection->auth);
+	return auth_get_ids(is_for_owner ? connection->owner_auth : &connection->auth);
 }

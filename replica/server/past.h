@@ -32,7 +32,7 @@ enum zk_code past_check_write(const struct server *server, int32_t opcode, struc
 			      const struct auth_ids *ids);
 /*
  * The ids under which a connection's request is checked. The server's owner is the super user for
- * the create of an erase's record alone, which any leader then accepts.
+ * the create of an erase's record and for the table of grants alone, which any leader then accepts.
  */
 struct auth_ids past_ids_for(const struct connection *connection, int32_t opcode,
 			     struct bytes body);

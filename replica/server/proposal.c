@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "replica/server/action.h"
+#include "replica/server/grants.h"
 #include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
 #include "replica/server/past.h"
@@ -38,6 +39,8 @@ void proposal_begin_role(struct server *server)
 		.reconfigure_data = server->config.reconfigure_data,
 		.removal_limits = keeper_removal_limits,
 		.removal_data = server,
+		.grants = server->config.grants,
+		.timeout_max_ms = server->config.timeout_max_ms,
 	};
 	struct proposer *proposer = mem_zalloc(sizeof(*proposer));
 
@@ -136,6 +139,8 @@ bool proposal_make(struct server *server, struct prep_request *request)
 		return false;
 	if (proposer->prep.limit != PREP_LIMIT_NONE)
 		limiting_report_prepared(server, &proposer->prep, request);
+	if (proposer->prep.missing.right != ZK_RIGHT_NONE)
+		grants_log_missing(server, &request->ids, proposer->prep.missing);
 	usage_note_prepared(server, request, buf_bytes(&proposer->txn));
 	if (proposer->authors)
 		authors_sign(proposer->authors, request, proposer->prep.parts.size_max,
@@ -210,6 +215,22 @@ bool proposal_remove(struct server *server, const struct znode *znode)
 		return false;
 	propose(server, 0);
 	return true;
+}
+
+void proposal_store_grants(struct server *server)
+{
+	struct proposer *proposer = server->role.proposer;
+
+	if (!server->config.grants.initial || granted_find_table(server->tree))
+		return;
+	if (prep_first_table(&proposer->prep, server->role.proposed + 1, server->wall_ms,
+			     &proposer->txn) == ZK_OK)
+		propose(server, 0);
+	else
+		action_log(server, LOG_LEVEL_WARN,
+			   "a client has created " ZK_GRANTS_PATH
+			   ", so the initial grants cannot be "
+			   "stored; delete that znode");
 }
 
 const char *server_take_warning(struct server *server)

@@ -48,5 +48,7 @@ void proposal_close_session(struct server *server, session_id_t session_id);
 /* Delete a container or TTL znode. Return false if it is not due. */
 bool proposal_remove(struct server *server, const struct znode *znode);
 void proposal_forget(struct server *server, struct proposal *proposal);
+/* Propose the initial grants as the table, if there are any and the tree has none. */
+void proposal_store_grants(struct server *server);
 
 #endif

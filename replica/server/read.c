@@ -11,6 +11,7 @@
 #include "replica/server/action.h"
 #include "replica/server/authentication.h"
 #include "replica/server/barrier.h"
+#include "replica/server/grants.h"
 #include "replica/server/keeper.h"
 #include "replica/server/limiting.h"
 #include "replica/server/local.h"
@@ -40,10 +41,28 @@ bool read_may(struct read *read, const struct znode *znode, int32_t perms)
 	return authentication_permits(read->server, read->connection, &acls, perms);
 }
 
-static bool may_see(struct read *read, struct bytes path, const struct znode *znode, int32_t perms)
+static enum zk_code find(struct read *read, struct bytes path, int32_t perms,
+			 const struct znode **ret_znode)
 {
+	enum zk_right right = granted_for(&read->connection->granted, path, ZK_RIGHT_READ);
+	const struct znode *znode;
+
+	read->lacks_grant = right == ZK_RIGHT_NONE;
+	read->only_passes = right == ZK_RIGHT_PASS;
+	read->path = path;
+	if (read->lacks_grant)
+		return ZK_NOAUTH;
+	znode = tree_find(read->server->tree, path);
+	if (!znode)
+		return ZK_NONODE;
+	if (read->checked_size > AUTH_CHECKED_SIZE_MAX)
+		return ZK_BADARGUMENTS;
 	read->hides_value = !read_may(read, znode, perms);
-	return !read->hides_value || zk_erase_is_record(path, znode_child_count(znode));
+	if (read->hides_value && !zk_erase_is_record(path, znode_child_count(znode)))
+		return ZK_NOAUTH;
+	read->hides_value |= read->only_passes;
+	*ret_znode = znode;
+	return ZK_OK;
 }
 
 void read_write_stat(struct read *read, const struct znode *znode)
@@ -53,6 +72,8 @@ void read_write_stat(struct read *read, const struct znode *znode)
 	tree_stat(read->server->tree, znode, &stat);
 	if (read->hides_value)
 		stat.data_length = 0;
+	if (read->only_passes)
+		stat.num_children = (int32_t)read_ways(read, NULL);
 	zk_stat_write(read->out, &stat);
 }
 
@@ -71,17 +92,9 @@ static bool read_path(const struct read *read, bool null_allowed, struct bytes *
 
 enum zk_code read_find(struct read *read, struct bytes path, const struct znode **ret_znode)
 {
-	const struct znode *znode = tree_find(read->server->tree, path);
+	enum zk_code code = find(read, path, ZK_PERM_READ, ret_znode);
 
-	if (!znode)
-		return past_has_path(read->server, path) ? ZK_UNIMPLEMENTED : ZK_NONODE;
-	if (read->checked_size > AUTH_CHECKED_SIZE_MAX)
-		return ZK_BADARGUMENTS;
-	if (!may_see(read, path, znode, ZK_PERM_READ))
-		return ZK_NOAUTH;
-	read->path = path;
-	*ret_znode = znode;
-	return ZK_OK;
+	return code == ZK_NONODE && past_has_path(read->server, path) ? ZK_UNIMPLEMENTED : code;
 }
 
 static enum zk_code read_exists(struct read *read, const struct request_query *query)
@@ -149,7 +162,29 @@ enum zk_code read_query(struct read *read, const struct request *request)
 	}
 }
 
-/* A getData that stands alone can also ask for values that are no znodes. */
+/* Clients take NONODE for these paths to mean that the server lacks an extension. */
+static bool is_special_path(struct bytes path)
+{
+	return bytes_begins_with(path, bytes_of_text("/zookeeper//")) ||
+	       bytes_begins_with(path, bytes_of_text(ZK_KEEPER_PATH "/"));
+}
+
+/* Return NONODE unless the path, which has no znode, stands for a value of the server. */
+static enum zk_code read_special(struct read *read, struct bytes path)
+{
+	if (bytes_equal_text(path, ZK_VISIBLE_PATH))
+		return barrier_subscribe(read->server, read->connection);
+	if (bytes_equal_text(path, ZK_GRANTS_OWN_PATH))
+		return grants_write_own(read->connection, read->out);
+	if (bytes_equal_text(path, ZK_GRANTS_USERS_PATH))
+		return grants_write_users(read->server, read->connection, read->out);
+	if (!bytes_equal_text(path, ZK_UNREPORTED_PATH))
+		return keeper_read(read->server, read->connection, path, read->out);
+	watching_write_unreported(read->server, read->connection, read->out);
+	return ZK_OK;
+}
+
+/* A getData that stands alone can also ask for values that are no znodes. They need no grant. */
 static enum zk_code read_single_query(struct read *read)
 {
 	struct request request;
@@ -158,16 +193,15 @@ static enum zk_code read_single_query(struct read *read)
 	if (!request_read_query(read->opcode, read->body, &request))
 		return ZK_MARSHALLINGERROR;
 	code = read_query(read, &request);
-	if (code == ZK_OK && read->opcode == ZK_OP_GET_DATA)
-		keeper_note_read(read->server, read->connection, request.query.path);
-	if (code != ZK_NONODE || read->opcode != ZK_OP_GET_DATA)
+	if (read->opcode != ZK_OP_GET_DATA)
 		return code;
-	if (bytes_equal_text(request.query.path, ZK_VISIBLE_PATH))
-		return barrier_subscribe(read->server, read->connection);
-	if (!bytes_equal_text(request.query.path, ZK_UNREPORTED_PATH))
-		return keeper_read(read->server, read->connection, request.query.path, read->out);
-	watching_write_unreported(read->server, read->connection, read->out);
-	return ZK_OK;
+	if (code == ZK_OK)
+		keeper_note_read(read->server, read->connection, request.query.path);
+	if (code != ZK_NONODE && !read->lacks_grant)
+		return code;
+	code = read_special(read, request.query.path);
+	read->lacks_grant &= code == ZK_NONODE && !is_special_path(request.query.path);
+	return read->lacks_grant ? ZK_NOAUTH : code;
 }
 
 static enum zk_code read_get_all_children_number(struct read *read)
@@ -180,8 +214,8 @@ static enum zk_code read_get_all_children_number(struct read *read)
 	if (!read_path(read, false, &path))
 		return ZK_MARSHALLINGERROR;
 	code = read_find(read, path, &znode);
-	if (code != ZK_OK)
-		return code;
+	if (code != ZK_OK || read->only_passes)
+		return code != ZK_OK ? code : ZK_NOAUTH;
 	count = tree_descendant_count(read->server->tree, znode);
 	/* Java keeps the root under two names, and counts the one when asked for the other. */
 	if (bytes_size(path) == 0)
@@ -207,16 +241,15 @@ static enum zk_code read_get_acl(struct read *read)
 	const struct znode *znode;
 	struct zk_acls acls;
 	struct bytes path;
+	enum zk_code code;
 
 	if (!read_path(read, false, &path))
 		return ZK_MARSHALLINGERROR;
-	znode = tree_find(read->server->tree, path);
-	if (!znode)
-		return ZK_NONODE;
-	if (!may_see(read, path, znode, ZK_PERM_READ | ZK_PERM_ADMIN))
-		return ZK_NOAUTH;
+	code = find(read, path, ZK_PERM_READ | ZK_PERM_ADMIN, &znode);
+	if (code != ZK_OK)
+		return code;
 	acls = acl_list_acls(znode->acls);
-	if (read_may(read, znode, ZK_PERM_ADMIN))
+	if (!read->only_passes && read_may(read, znode, ZK_PERM_ADMIN))
 		zk_acls_write(read->out, &acls);
 	else
 		zk_acls_write_masked(read->out, &acls);
@@ -334,6 +367,8 @@ static enum zk_code read_ensemble(struct read *read)
 
 	if (!config->get_ensemble)
 		return ZK_UNIMPLEMENTED;
+	if (granted_at(&read->connection->granted, bytes_of_text("/")) == ZK_RIGHT_NONE)
+		return ZK_NOAUTH;
 	config->get_ensemble(config->ensemble_data, &view);
 	buf_init(&encoded, ENSEMBLE_ENCODED_SIZE_MAX);
 	ensemble_view_write(&encoded, &view);
@@ -353,8 +388,8 @@ static enum zk_code read_handover(struct read *read)
 		return ZK_UNIMPLEMENTED;
 	if (read->server->role.kind == SERVER_READ_ONLY)
 		return ZK_NOTREADONLY;
-	if (!auth_is_super(&ids))
-		return ZK_NOAUTH;
+	if (!auth_is_super(&ids) && !granted_is_admin(&read->connection->granted))
+		return grants_refuse(read->server, read->connection, ZK_RIGHT_ADMIN, BYTES_NULL);
 	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
 	action.sid = jute_read_long(&reader);
 	if (reader.error)
@@ -374,7 +409,7 @@ static enum zk_code read_shed(struct read *read)
 	int32_t percentage;
 
 	if (!server_may_shed(read->server, &asker))
-		return ZK_NOAUTH;
+		return grants_refuse(read->server, connection, ZK_RIGHT_ADMIN, BYTES_NULL);
 	jute_reader_init(&reader, read->body.data, bytes_size(read->body), bytes_size(read->body));
 	percentage = jute_read_int(&reader);
 	if (reader.error)
@@ -515,6 +550,8 @@ void read_execute(struct server *server, struct connection *connection,
 	else
 		dispatch(&read, request->xid, request->opcode);
 	connection->executing = NULL;
+	if (read.lacks_grant && connection->state != CONNECTION_CLOSED)
+		(void)grants_refuse(server, connection, ZK_RIGHT_READ, read.path); /* answered */
 	if (connection->state != CONNECTION_CLOSED && read.checked_size > AUTH_CHECKED_SIZE_MAX)
 		limiting_report(server, connection, request, LIMIT_ACL_CHECKS,
 				AUTH_CHECKED_SIZE_MAX);

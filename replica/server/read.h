@@ -11,8 +11,10 @@ struct read {
 	int32_t opcode;
 	struct bytes body;
 	struct buf *out;
-	struct bytes path;   /* of the znode that was found readable */
+	struct bytes path;   /* that was looked up last */
 	bool hides_value;    /* of the znode that was checked last (src/zk/erase.h) */
+	bool lacks_grant;    /* for path, which the log is to show */
+	bool only_passes;    /* The znode that was found is an ancestor of a grant. */
 	size_t checked_size; /* Beyond AUTH_CHECKED_SIZE_MAX, the result is BADARGUMENTS. */
 	size_t found_size;   /* of the values and the lists of children that have been written */
 	struct read_listings *listings; /* Only a multiRead has them. */
@@ -25,7 +27,7 @@ void read_execute(struct server *server, struct connection *connection,
 		  const struct client_request *request);
 
 bool read_may(struct read *read, const struct znode *znode, int32_t perms);
-/* Find a znode that the connection may read. */
+/* Find a znode that the connection may read, or at least pass. */
 enum zk_code read_find(struct read *read, struct bytes path, const struct znode **ret_znode);
 void read_write_stat(struct read *read, const struct znode *znode);
 void read_write_value(struct read *read, const struct znode *znode);
@@ -42,6 +44,8 @@ struct read_listings {
 
 void read_listings_init(struct read_listings *listings);
 void read_listings_release(struct read_listings *listings);
+/* Count the children of an ancestor that the client sees. If out is set, append their names. */
+size_t read_ways(struct read *read, struct buf *out);
 /* These are the cases of read_query that list znodes. */
 enum zk_code read_children(struct read *read, int32_t opcode, const struct request_query *query);
 enum zk_code read_descendants(struct read *read, const struct request_query *query);

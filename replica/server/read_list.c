@@ -9,9 +9,12 @@
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/list_limit.h"
+#include "src/zk/path.h"
 
 /* A byte that one of Keeper's lists copies counts as so many examined ones. */
 enum { COPY_WEIGHT = 4 };
+/* So does a row of the grants. */
+enum { ROW_WEIGHT = 64 };
 
 /* ---- all children ---- */
 
@@ -153,6 +156,10 @@ static enum zk_code check_children(struct read *read, const struct znode *znode,
 {
 	const struct znode *child = NULL;
 
+	/* One child of /zookeeper is the table of grants. */
+	if (read->only_passes || (bytes_equal_text(read->path, "/zookeeper") &&
+				  !granted_is_unlimited(&read->connection->granted)))
+		return ZK_NOAUTH;
 	while ((child = znode_next_child(znode, child))) {
 		size_t size = child->name_size + (query->wants_stats ? ZK_STAT_SIZE : 0);
 
@@ -205,6 +212,33 @@ static void write_names(struct read *read, const struct znode *znode, enum zk_li
 	note_listing(read, count, read->out->size - begin);
 }
 
+/* ---- the children that lead to a grant ---- */
+
+size_t read_ways(struct read *read, struct buf *out)
+{
+	struct granted_cursor cursor = {0};
+	size_t count = 0, begin = out ? out->size : 0;
+	struct bytes child;
+
+	if (out)
+		jute_write_int(out, 0);
+	while (granted_next_child(&read->connection->granted, read->path, &cursor, &child)) {
+		if (!tree_find(read->server->tree, child))
+			continue;
+		if (out)
+			jute_write_ustring(out, zk_path_name(child));
+		count++;
+	}
+	read->checked_size += ROW_WEIGHT * cursor.row_count;
+	if (out) {
+		set_count(out, begin, count);
+		note_listing(read, count, out->size - begin);
+	}
+	return count;
+}
+
+/* ---- any list of children ---- */
+
 enum zk_code read_children(struct read *read, int32_t opcode, const struct request_query *query)
 {
 	bool is_plain = query->filter == ZK_LIST_ALL && !query->wants_stats && !query->wants_values;
@@ -220,7 +254,9 @@ enum zk_code read_children(struct read *read, int32_t opcode, const struct reque
 		return code;
 	if (query->watch)
 		watching_register(read->server, read->connection, WATCH_CHILD, query->path);
-	if (is_plain)
+	if (read->only_passes)
+		(void)read_ways(read, read->out); /* The vector has the count. */
+	else if (is_plain)
 		write_first_names(read, znode, count_within_limit(read, znode));
 	else
 		write_names(read, znode, query->filter);
@@ -290,8 +326,8 @@ enum zk_code read_descendants(struct read *read, const struct request_query *que
 	const struct znode *top;
 	enum zk_code code = read_find(read, query->path, &top);
 
-	if (code != ZK_OK)
-		return code;
+	if (code != ZK_OK || read->only_passes)
+		return code != ZK_OK ? code : ZK_NOAUTH;
 	buf_init(&descent.prefix, INT32_MAX);
 	jute_write_int(read->out, 0);
 	code = descend(read, &descent, top, query->path);

@@ -217,6 +217,22 @@ void replica_set_metrics(struct replica *replica, struct metrics *metrics)
 	replica->config.server.metrics = metrics;
 }
 
+static const char *get_member_identity(void *data)
+{
+	const struct replica *replica = data;
+
+	return replica->guard.get_identity(replica->guard.data);
+}
+
+void replica_set_guard(struct replica *replica, const struct replica_guard *guard)
+{
+	ASSERT(!replica->is_started);
+	replica->guard = *guard;
+	replica->config.server.grants.accepts = guard->accepts_table;
+	replica->config.server.grants.data = guard->data;
+	replica->config.server.get_member_identity = get_member_identity;
+}
+
 void replica_set_tracing(struct replica *replica, bool traces)
 {
 	replica->config.server.traces = traces;
@@ -271,13 +287,45 @@ static void count_mismatches(struct replica *replica)
 	replica->replay.mismatches = 0;
 }
 
+/* An observer that gets a vote counts as added. */
+static bool is_added(const struct members *before, const struct member *member)
+{
+	return member->is_observer ? !members_find(before, member->sid)
+				   : !members_is_voter(before, member->sid);
+}
+
+/* The text is a new configuration. After a refusal it is the reason. */
+static enum zk_code check_added_members(const struct replica *replica, struct buf *text)
+{
+	const struct replica_guard *guard = &replica->guard;
+	struct members members;
+	struct buf reason;
+	bool is_accepted = true;
+
+	if (!guard->accepts_member || members_parse(buf_bytes(text), &members) < 0)
+		return ZK_OK;
+	buf_init(&reason, SIZE_MAX);
+	for (size_t i = 0; is_accepted && i < members.count; i++)
+		is_accepted = !is_added(zab_members(replica->zab), &members.members[i]) ||
+			      guard->accepts_member(guard->data, members.members[i].sid, &reason);
+	if (!is_accepted) {
+		buf_reset(text);
+		buf_append(text, reason.data, reason.size);
+	}
+	buf_release(&reason);
+	members_release(&members);
+	return is_accepted ? ZK_OK : ZK_BADARGUMENTS;
+}
+
 /* prep_reconfigure_fn */
 static enum zk_code reconfigure(void *data, const struct zk_reconfig_request *request,
 				zxid_t version, struct buf *ret_text)
 {
 	const struct replica *replica = data;
+	enum zk_code code =
+		reconfig_make(replica->zab, &replica->config.reconfig, request, version, ret_text);
 
-	return reconfig_make(replica->zab, &replica->config.reconfig, request, version, ret_text);
+	return code == ZK_OK ? check_added_members(replica, ret_text) : code;
 }
 
 static void write_log(enum log_level level, const char *text, void *data)

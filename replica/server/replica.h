@@ -73,6 +73,15 @@ struct replica_config {
 	bool ignores_leases; /* sessionLeasesEnabled=false */
 };
 
+/* The driver knows the certificates of servers, so it answers these for a member's grants. */
+struct replica_guard {
+	prep_accepts_grants_fn *accepts_table;
+	/* Return whether a reconfig may add that server. Otherwise append the reason. */
+	bool (*accepts_member)(void *data, int64_t sid, struct buf *ret_reason);
+	const char *(*get_identity)(void *data); /* server_config.get_member_identity */
+	void *data;
+};
+
 /*
  * Life: replica_new with the tree as the store had it (taken over), replica_recover for each
  * transaction that the log holds, oldest first (those at or below the tree's zxid are history for
@@ -88,6 +97,8 @@ void replica_leave_to_exit(struct replica *replica);
 int replica_recover(struct replica *replica, zxid_t zxid, struct bytes txn);
 /* Set server_config.metrics, before replica_start. */
 void replica_set_metrics(struct replica *replica, struct metrics *metrics);
+/* Call it before replica_start. Without a guard, every change is accepted. */
+void replica_set_guard(struct replica *replica, const struct replica_guard *guard);
 /* Set server_config.traces, at any time. */
 void replica_set_tracing(struct replica *replica, bool traces);
 void replica_start(struct replica *replica, msec_t now_ms, msec_t wall_ms);
@@ -111,6 +122,8 @@ void replica_client_opened(struct replica *replica, connection_id_t connection,
 /* Behind it, if it has shown a certificate: whom that is for. */
 void replica_client_certified(struct replica *replica, connection_id_t connection,
 			      const char *subject);
+/* Call it after replica_client_opened if the client's UID is an identity (src/zk/grants.h). */
+void replica_client_set_user(struct replica *replica, connection_id_t connection, uint32_t uid);
 /* Call it after replica_client_opened if the client is the replica's own mount. */
 void replica_client_is_own(struct replica *replica, connection_id_t connection);
 void replica_client_frame(struct replica *replica, connection_id_t connection, struct bytes frame);

@@ -37,6 +37,8 @@ static void serve(struct replica *replica, struct replica_client *client)
 	server_connection_opened(replica->server, client->id, client->address);
 	if (client->subject)
 		server_connection_certified(replica->server, client->id, client->subject);
+	if (client->has_user)
+		server_connection_set_user(replica->server, client->id, client->uid);
 	if (client->is_own)
 		server_connection_is_own(replica->server, client->id);
 }
@@ -69,6 +71,17 @@ void replica_client_certified(struct replica *replica, connection_id_t connectio
 	client->subject = mem_strdup(subject);
 	if (client->is_known)
 		server_connection_certified(replica->server, connection, subject);
+}
+
+void replica_client_set_user(struct replica *replica, connection_id_t connection, uint32_t uid)
+{
+	struct replica_client *client = find(replica, connection);
+
+	ASSERT(client && !client->has_user);
+	client->has_user = true;
+	client->uid = uid;
+	if (client->is_known)
+		server_connection_set_user(replica->server, connection, uid);
 }
 
 bool replica_client_is_admitted(const struct replica *replica, connection_id_t connection)

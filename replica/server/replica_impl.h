@@ -41,6 +41,8 @@ struct replica_client {
 	bool is_known;       /* to the server */
 	bool is_own;         /* it is the replica's own mount */
 	bool awaits_outcome; /* It was served when the failover began. */
+	bool has_user;
+	uint32_t uid;
 	char *address;
 	char *subject; /* of its certificate; NULL: it has none */
 };
@@ -85,6 +87,7 @@ struct replica_failover {
 
 struct replica {
 	struct replica_config config;
+	struct replica_guard guard; /* It may be all zero. */
 	struct zab *zab;            /* NULL: a standalone */
 	struct tree *tree;          /* NULL: dropped, the other one is not there yet */
 	struct replay replay;       /* of the tree, while nothing is served */

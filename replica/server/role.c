@@ -77,6 +77,7 @@ void role_begin(struct server *server, enum server_role role, uint32_t epoch)
 		proposal_begin_role(server);
 		removal_begin_role(server);
 		track_sessions(server);
+		proposal_store_grants(server);
 		close_orphans(server);
 	}
 	barrier_begin_role(server);

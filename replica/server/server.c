@@ -8,6 +8,7 @@
 #include "replica/server/authentication.h"
 #include "replica/server/commit.h"
 #include "replica/server/establish.h"
+#include "replica/server/grants.h"
 #include "replica/server/hold.h"
 #include "replica/server/intake.h"
 #include "replica/server/learners.h"
@@ -89,6 +90,7 @@ struct server *server_new(const struct server_config *config, struct tree *tree)
 	server_set_voter_count(server, 0);
 	buf_init(&server->actions.packets, SIZE_MAX);
 	last_listing_init(&server->last_listing);
+	grants_init(server);
 	return server;
 }
 
@@ -113,6 +115,7 @@ void server_free_into(struct server *server, struct list *deferred_watches)
 	watches_release_into(&server->watches, deferred_watches);
 	buf_release(&server->actions.packets);
 	last_listing_release(&server->last_listing);
+	grants_release(server);
 	free(server->actions.steps);
 	free(server);
 }
@@ -174,6 +177,16 @@ void server_connection_certified(struct server *server, connection_id_t id, cons
 
 	ASSERT(connection);
 	auth_add_certificate(&connection->auth, &server->config.auth, bytes_of_text(subject));
+}
+
+void server_connection_set_user(struct server *server, connection_id_t id, uint32_t uid)
+{
+	struct connection *connection = connection_find(server, id);
+	char *text = mem_printf("%u", uid);
+
+	ASSERT(connection);
+	auth_add_id(&connection->auth, "user", bytes_of_text(text));
+	free(text);
 }
 
 void server_connection_is_own(struct server *server, connection_id_t id)

@@ -212,6 +212,9 @@ void server_pause_expiries(struct server *server, msec_t until_ms, msec_t delay_
 /* Pings may overtake a request until it has waited for this long (ping.h). It causes no action. */
 void server_set_patience(struct server *server, msec_t patience_ms);
 
+/* Return the table that the server enforces, or NULL. It is valid until the next event. */
+struct zk_grants *server_grants(const struct server *server);
+
 /* Return the flags that a client would read now (src/zk/keeper.h). */
 zk_features_t server_offered_features(const struct server *server);
 /* Return a path of Keeper's that clients read and at which a real znode exists, or NULL. */
@@ -257,6 +260,8 @@ void server_connection_opened(struct server *server, connection_id_t connection,
  */
 void server_connection_certified(struct server *server, connection_id_t connection,
 				 const char *subject);
+/* Likewise for the local user that a new connection belongs to. */
+void server_connection_set_user(struct server *server, connection_id_t connection, uint32_t uid);
 
 /*
  * A new connection is that of the replica's own mount. If it accepts a read-only server, a member
@@ -307,7 +312,8 @@ struct server_asker {
 
 /*
  * The asker needs all permissions on the root, as Apache demands. The root is open by default, so
- * it must also be local, be the super user, or be named in that ACL. Not an event.
+ * it must also be local, be the super user, or be named in that ACL. In a closed ensemble it must
+ * be an administrator instead. Not an event.
  */
 bool server_may_shed(const struct server *server, const struct server_asker *asker);
 /* Close 0 to 100 percent of the connections whose clients can move (shed.h). */

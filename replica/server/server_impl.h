@@ -35,7 +35,7 @@
  *	clients     usage  authentication  keeper  shed        load, rights and extensions
  *	            touch  ping  lease  local                  how long a session lives
  *	               |
- *	output      reply  limiting  connection  queue  action
+ *	output      reply  limiting  grants  connection  queue  action
  *
  * A read goes from intake through read to reply in one event. A write takes two: it goes from
  * intake through proposal or forward to an action, and later from commit to reply.
@@ -149,6 +149,17 @@ struct server_pings {
 	msec_t reviewed_ms;
 };
 
+/* grants.h */
+struct server_grants {
+	struct zk_grants *table; /* NULL: the ensemble is open. */
+	char *secret;            /* NULL: sessions have Apache's passwords. */
+	char *former_secret;
+	msec_t former_until_ms; /* on the wall clock */
+	msec_t log_period_end_ms;
+	size_t logged_count;
+	uint64_t logged_hash; /* of the last line */
+};
+
 struct server {
 	struct server_config config;
 	struct server_terms terms;
@@ -174,6 +185,7 @@ struct server {
 	struct apply apply;
 	struct watches watches;
 	zxid_t acl_zxid; /* of the last setACL that this server has applied */
+	struct server_grants grants;
 	struct last_listing last_listing;
 	struct session_tracker tracker; /* A learner tracks only its local sessions. */
 	size_t local_session_count;

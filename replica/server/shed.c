@@ -53,7 +53,10 @@ bool server_may_shed(const struct server *server, const struct server_asker *ask
 {
 	const struct auth_rules *rules = &server->config.auth;
 	struct zk_acls acls = acl_list_acls(tree_find(server->tree, bytes_of_text("/"))->acls);
+	struct granted granted = granted_to(server->grants.table, &asker->ids);
 
+	if (granted.is_closed)
+		return granted_is_admin(&granted);
 	return (server->config.skip_acl || auth_permits_all(rules, &asker->ids, &acls)) &&
 	       (asker->is_local || auth_is_super(&asker->ids) ||
 		auth_is_named(rules, &asker->ids, &acls));

@@ -160,7 +160,8 @@ enum zk_code usage_write_report(const struct server *server, const struct connec
 	struct zk_acls acls = acl_list_acls(tree_find(server->tree, bytes_of_text("/"))->acls);
 	struct zk_load_report *report;
 
-	if (!authentication_permits(server, connection, &acls, ZK_PERM_READ) ||
+	if (!granted_is_unlimited(&connection->granted) ||
+	    !authentication_permits(server, connection, &acls, ZK_PERM_READ) ||
 	    !authentication_permits(server, connection, &acls, ZK_PERM_ADMIN))
 		return ZK_NOAUTH;
 	report = mem_alloc(sizeof(*report));

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "replica/server/authentication.h"
+#include "replica/server/grants.h"
 #include "replica/server/holders.h"
 #include "replica/server/past.h"
 #include "replica/server/reply.h"
@@ -89,6 +90,9 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 	struct connection *connection = connection_of(watcher);
 	struct server *server = data;
 
+	/* No cache has such a znode, so the change does not count as unreported. */
+	if (granted_at(&connection->granted, path) == ZK_RIGHT_NONE)
+		return;
 	note_told(server, type, path);
 	if (authentication_permits(server, connection, acls, ZK_PERM_READ)) {
 		send_event(server, connection, zxid, type, path);
@@ -102,7 +106,7 @@ void watching_event(void *data, struct watcher *watcher, zxid_t zxid, enum zk_ev
 /* The key is the same on all servers. A client learns only the hash of its own ids. */
 static uint64_t hash_ids(const struct server *server, const struct connection *connection)
 {
-	const uint64_t key[2] = {server->config.skip_acl};
+	const uint64_t key[2] = {server->config.skip_acl, granted_hash(&connection->granted)};
 	struct bytes ids = auth_get_ids(&connection->auth).encoded;
 
 	return siphash(key, ids.data, bytes_size(ids)) | 1;
@@ -221,14 +225,19 @@ static void restore_recursive(struct restoring *restoring, struct bytes path)
 	add(restoring->server, restoring->connection, WATCH_DATA, path, WATCH_RECURSIVE);
 }
 
+/*
+ * A watch that fires once is dropped if it lacks a grant, or checkWatches would reveal a change. A
+ * persistent one stays, because a later login may bring the grant.
+ */
 static void restore(struct restoring *restoring, const struct jute_strings *paths,
-		    void (*one)(struct restoring *, struct bytes))
+		    enum zk_right needed, void (*one)(struct restoring *, struct bytes))
 {
 	struct bytes path;
 
 	for (size_t at = 0;
 	     !restoring->connection->is_full && jute_strings_next(paths, &at, &path);)
-		if (!past_has_path(restoring->server, path)) /* it never changes */
+		if (!past_has_path(restoring->server, path) && /* it never changes */
+		    granted_at(&restoring->connection->granted, path) >= needed)
 			one(restoring, path);
 }
 
@@ -251,12 +260,12 @@ enum zk_code watching_set_watches(struct server *server, struct connection *conn
 	if (MUTATES(server, SERVER_MUTATION_FORGET_SET_WATCHES))
 		return ZK_OK;
 	restoring.seen_zxid = set.relative_zxid;
-	restore(&restoring, &set.data, restore_data);
-	restore(&restoring, &set.exist, restore_exist);
-	restore(&restoring, &set.child, restore_child);
+	restore(&restoring, &set.data, ZK_RIGHT_PASS, restore_data);
+	restore(&restoring, &set.exist, ZK_RIGHT_PASS, restore_exist);
+	restore(&restoring, &set.child, ZK_RIGHT_PASS, restore_child);
 	if (has_persistent) {
-		restore(&restoring, &set.persistent, restore_persistent);
-		restore(&restoring, &set.persistent_recursive, restore_recursive);
+		restore(&restoring, &set.persistent, ZK_RIGHT_NONE, restore_persistent);
+		restore(&restoring, &set.persistent_recursive, ZK_RIGHT_NONE, restore_recursive);
 	}
 	*ret_checked_size = restoring.checked_size;
 	return restoring.checked_size > AUTH_CHECKED_SIZE_MAX ? ZK_BADARGUMENTS : ZK_OK;
@@ -279,6 +288,8 @@ enum zk_code watching_add(struct server *server, struct connection *connection, 
 
 	if (!read_path_type(body, &request))
 		return ZK_MARSHALLINGERROR;
+	if (granted_at(&connection->granted, request.path) == ZK_RIGHT_NONE)
+		return grants_refuse(server, connection, ZK_RIGHT_READ, request.path);
 	if (request.type == ZK_WATCH_PERSISTENT)
 		add_persistent(server, connection, request.path);
 	else if (request.type == ZK_WATCH_PERSISTENT_RECURSIVE)

@@ -274,7 +274,7 @@ static int check_marks(struct store_db *db, struct error *ret_error)
 		error = store_db_damaged(db, ret_error, "it is not a zkfsd database");
 	if (!error)
 		error = store_db_query_number(db, "pragma user_version", &format, ret_error);
-	if (!error && format > STORE_TREE_FORMAT)
+	if (!error && format > STORE_TREE_FORMAT && format != STORE_CLOSED_FORMAT)
 		error = error_set(ret_error, -ENOTSUP,
 				  "%s is of format %lld, this zkfsd knows %d only: "
 				  "it was written by a newer one",

@@ -7,6 +7,11 @@ enum {
 	STORE_FORMAT = 1,
 	/* Of the trees that this zkfsd writes (replica/store/store_tree_schema.h). */
 	STORE_TREE_FORMAT = 3,
+	/*
+	 * Of state.db while the data may have grants, which 1.3.0 would ignore. Nothing else
+	 * differs from STORE_FORMAT. The numbers between are left for trees.
+	 */
+	STORE_CLOSED_FORMAT = 100,
 };
 
 #endif

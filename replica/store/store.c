@@ -463,6 +463,8 @@ static void note_recovered(struct store *store, const struct store_recovered *re
 	store->appended_zxid = recovered->logged_zxid;
 	store->shared.durable_zxid = recovered->logged_zxid;
 	store->shared.next = STORE_NEXT_WANTED;
+	store->is_closed = store->log_worker.state_db.row.is_closed;
+	store->closing_zxid = recovered->logged_zxid;
 	store->is_loaded = true;
 	store_scrub_note_held(&store->shared, STORE_HELD_STATE, &store->log_worker.state_db.db);
 	store_scrub_note_held(&store->shared, STORE_HELD_TREE, &store->tree_worker.tree.db);

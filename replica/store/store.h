@@ -285,6 +285,12 @@ int64_t store_gather_due_us(const struct store *store);
 /* What the slowest commit of the log took that was told since the last call; 0: none was. */
 int64_t store_take_slowest_us(struct store *store);
 
+/*
+ * The store takes STORE_CLOSED_FORMAT before a table of grants becomes durable, in the log or in a
+ * staged tree. Call this with the committed tree, so that it gives that format up after an opening.
+ */
+void store_note_committed(struct store *store, zxid_t zxid, bool has_grants);
+
 /* Bytes that are appended and not yet durable. */
 size_t store_queue_size(struct store *store);
 

@@ -170,7 +170,8 @@ static int copy_log(struct backup *backup)
 static int write_state(struct backup *backup)
 {
 	const struct store_state_row *from = &backup->from.state;
-	const struct store_state_row row = {
+	struct store_state_row now;
+	struct store_state_row row = {
 		.myid = STORE_MYID_NONE,
 		.accepted_epoch = from->accepted_epoch,
 		.current_epoch = from->current_epoch,
@@ -182,7 +183,13 @@ static int write_state(struct backup *backup)
 		.standing = standing_traits(from->standing).is_blank ? ZAB_EMPTY : ZAB_COPY,
 		.log_ends = 1,
 	};
+	int error;
 
+	/* The server may have been closed or opened during the copy. */
+	error = store_state_read(&backup->from.dir, &now, backup->ret_error);
+	if (error)
+		return error;
+	row.is_closed = from->is_closed || now.is_closed;
 	return store_state_make(&backup->to, &row, backup->ret_error);
 }
 

@@ -3,6 +3,7 @@
 
 #include "replica/store/store_work.h"
 #include "src/base/mem.h"
+#include "src/zk/grants.h"
 
 enum {
 	/* Rows that go to the tree worker, and into one commit, together: 1 MiB of a segment. */
@@ -86,6 +87,9 @@ void store_stage_row(struct store *store, const struct tree_row *row)
 {
 	struct tree_change change = {.type = TREE_ZNODE_PUT, .is_new = true, .row = *row};
 
+	if (bytes_equal_text(row->path, ZK_GRANTS_PATH) &&
+	    !bytes_is_null(zk_grants_find_mark(&row->acls)))
+		store_set_closed(store, true);
 	stage(store, &change);
 }
 

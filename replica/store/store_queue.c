@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "replica/store/store_work.h"
+#include "replica/tree/txn.h"
 #include "src/base/mem.h"
+#include "src/zk/grants.h"
 
 struct store_job *store_new_job(struct store *store, enum store_job_type type)
 {
@@ -43,6 +45,36 @@ void store_queue_txn(struct store *store, zxid_t zxid, struct bytes txn, zxid_t 
 	gather_appended(&store->gather);
 }
 
+/* A create's path comes first, so almost no transaction has to be decoded. */
+static bool creates_table(struct bytes bytes)
+{
+	enum { PATH_AT = TXN_HEADER_SIZE + 4, PATH_SIZE = sizeof(ZK_GRANTS_PATH) - 1 };
+	struct txn txn;
+
+	return bytes_size(bytes) >= PATH_AT + PATH_SIZE &&
+	       memcmp((const char *)bytes.data + PATH_AT, ZK_GRANTS_PATH, PATH_SIZE) == 0 &&
+	       txn_decode(bytes, &txn) == 0 &&
+	       (txn.record.type == ZK_OP_CREATE || txn.record.type == ZK_OP_CREATE2) &&
+	       !bytes_is_null(zk_grants_find_mark(&txn.record.create.acls));
+}
+
+void store_set_closed(struct store *store, bool is_closed)
+{
+	if (store->is_closed == is_closed)
+		return;
+	store->is_closed = is_closed;
+	store_lock(&store->shared);
+	store_new_job(store, STORE_JOB_FORMAT)->is_closed = is_closed;
+	store_wake(&store->shared, STORE_LOG_WORKER);
+	store_unlock(&store->shared);
+}
+
+void store_note_committed(struct store *store, zxid_t zxid, bool has_grants)
+{
+	if (has_grants || (zxid >= store->closing_zxid && !store->staged_generation))
+		store_set_closed(store, has_grants);
+}
+
 int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t committed)
 {
 	int error = 0;
@@ -50,6 +82,10 @@ int store_append(struct store *store, zxid_t zxid, struct bytes txn, zxid_t comm
 	ASSERT(store->is_loaded && zxid > store->appended_zxid && zxid > 0);
 	if (bytes_size(txn) > STORE_TXN_SIZE_MAX)
 		return -EMSGSIZE;
+	if (creates_table(txn)) {
+		store->closing_zxid = zxid;
+		store_set_closed(store, true);
+	}
 	store_lock(&store->shared);
 	if (store->shared.queue_size + bytes_size(txn) > STORE_QUEUE_SIZE_MAX) {
 		error = -ENOBUFS;

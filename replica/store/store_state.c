@@ -153,14 +153,34 @@ static int update(struct store_state_db *state, const struct store_state_row *ro
 	return store_db_step(&state->db, state->update, ret_error);
 }
 
+static int format_of(const struct store_state_row *row)
+{
+	return row->is_closed ? STORE_CLOSED_FORMAT : STORE_FORMAT;
+}
+
+int store_state_set_closed(struct store_state_db *state, bool is_closed, struct error *ret_error)
+{
+	char *pragma;
+	int error;
+
+	state->row.is_closed = is_closed;
+	state->db.format = format_of(&state->row);
+	pragma = mem_printf("pragma user_version = %d", state->db.format);
+	error = store_db_run(&state->db, pragma, ret_error);
+	free(pragma);
+	return error ? error : store_state_checkpoint(state, ret_error);
+}
+
 int store_state_commit(struct store_state_db *state, const struct store_state_row *row,
 		       struct error *ret_error)
 {
 	int error = update(state, row, ret_error);
 
-	if (!error)
-		state->row = *row;
-	return error;
+	if (error)
+		return error;
+	state->row = *row;
+	state->row.is_closed = state->db.format == STORE_CLOSED_FORMAT;
+	return 0;
 }
 
 /*
@@ -206,9 +226,10 @@ int store_state_make(const struct store_dir *dir, const struct store_state_row *
 	char *made = store_dir_new_state(dir);
 	char *path = store_dir_state(dir);
 	char *schema = write_schema(row);
+	const struct store_db_layout layout = {.format = format_of(row), .page_size = PAGE_SIZE};
 	int error;
 
-	error = store_db_make(dir->vfs, made, PAGE_SIZE, schema, ret_error);
+	error = store_db_make_as(dir->vfs, made, &layout, schema, ret_error);
 	if (!error)
 		error = store_db_rename(made, path, dir->data_fd, ret_error);
 	free(schema);
@@ -261,8 +282,10 @@ static int read_row(struct store_db *db, const char *sql, struct store_state_row
 			values[i] = sqlite3_column_int64(statement, i);
 		read_marks(statement, &marks);
 		error = check_values(db, values, &marks, ret_error);
-		if (!error)
-			set_row(ret_row, values, &marks);
+		if (error)
+			break;
+		set_row(ret_row, values, &marks);
+		ret_row->is_closed = db->format == STORE_CLOSED_FORMAT;
 		break;
 	case SQLITE_DONE:
 		error = store_db_damaged(db, ret_error, "its row is missing");

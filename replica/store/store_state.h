@@ -27,6 +27,8 @@ struct store_state_row {
 	int64_t standing;
 	/* 1: the log ends at logged_zxid. 0 before anything goes on behind it. */
 	int64_t log_ends;
+	/* 1: the database has STORE_CLOSED_FORMAT. A commit of the row does not change it. */
+	int64_t is_closed;
 	struct store_marks marks;
 };
 
@@ -75,6 +77,9 @@ int store_state_checkpoint(struct store_state_db *state, struct error *ret_error
 /* Do both. */
 int store_state_write(struct store_state_db *state, const struct store_state_row *row,
 		      struct error *ret_error);
+
+/* Change the format, durably. */
+int store_state_set_closed(struct store_state_db *state, bool is_closed, struct error *ret_error);
 
 /* Return the row's standing. For a row that has none, return ZAB_MEMBER if that is what it was. */
 int64_t store_state_standing(const struct store_state_row *row);

@@ -319,7 +319,7 @@ static void finish_job(struct store_log_worker *worker, struct store_job *job, i
 		store_wake(shared, STORE_TREE_WORKER);
 	}
 	if (job->type != STORE_JOB_BEGIN && job->type != STORE_JOB_ABORT &&
-	    job->type != STORE_JOB_CHECKPOINT)
+	    job->type != STORE_JOB_CHECKPOINT && job->type != STORE_JOB_FORMAT)
 		add_news(worker, job, took_us);
 	shared->jobs_in_hand--;
 	surplus = shared->free_jobs[1];
@@ -338,6 +338,8 @@ static int do_job(struct store_log_worker *worker, struct store_job *job, struct
 		return write_epochs(worker, job, ret_error);
 	case STORE_JOB_CHECKPOINT:
 		return store_state_checkpoint(&worker->state_db, ret_error);
+	case STORE_JOB_FORMAT:
+		return store_state_set_closed(&worker->state_db, job->is_closed, ret_error);
 	case STORE_JOB_TRUNCATE:
 		return store_truncate_log(worker, job->zxid, ret_error);
 	case STORE_JOB_INSTALL:

@@ -33,6 +33,7 @@ enum store_job_type {
 	STORE_JOB_BATCH,
 	STORE_JOB_EPOCHS,
 	STORE_JOB_CHECKPOINT, /* of state.db */
+	STORE_JOB_FORMAT,     /* of state.db, by is_closed */
 	STORE_JOB_TRUNCATE,   /* drop the log above zxid */
 	STORE_JOB_BEGIN,      /* the log is now that of generation, behind zxid */
 	STORE_JOB_INSTALL,    /* that one, and the epochs, become valid */
@@ -51,6 +52,7 @@ struct store_job {
 	struct store_marks marks;
 	zxid_t zxid;
 	uint32_t generation;
+	bool is_closed;
 	struct store_batch batch;
 	struct store_chore *chore;
 };
@@ -206,6 +208,8 @@ struct store {
 	struct store_state state;
 	struct store_lag_meter lag;
 	zxid_t appended_zxid;
+	bool is_closed;      /* state.db has STORE_CLOSED_FORMAT, or a job for that is queued. */
+	zxid_t closing_zxid; /* No later transaction of the log creates a table of grants. */
 	bool is_loaded;
 	bool is_corked;
 	struct gather gather;
@@ -342,5 +346,8 @@ void store_drop_batches(struct store *store, uint32_t generation);
 
 /* RENEW was done. */
 void store_tell_repaired(struct store *store);
+
+/* Queue a change of the format, if it is one. The mutex must not be held. */
+void store_set_closed(struct store *store, bool is_closed);
 
 #endif

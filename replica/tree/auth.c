@@ -473,6 +473,8 @@ struct bytes auth_user(const struct auth_rules *rules, const struct auth_id *id)
 {
 	const struct provider *provider = find_provider(rules, id->scheme);
 
+	if (bytes_equal_text(id->scheme, "user"))
+		return id->id;
 	return provider ? provider->user(id->id) : bytes_of("", 0);
 }
 

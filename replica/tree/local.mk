@@ -15,6 +15,7 @@ replica_tree_libtree_a_SOURCES = \
 	%D%/prefetch.c %D%/prefetch.h \
 	%D%/prep.c %D%/prep.h \
 	%D%/prep_impl.h \
+	%D%/prep_grants.c \
 	%D%/prep_keeper.c \
 	%D%/prep_znode.c \
 	%D%/quota.c %D%/quota.h \

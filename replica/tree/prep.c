@@ -18,20 +18,24 @@ void prep_init(struct prep *prep, const struct prep_config *config, struct tree 
 	       struct session_tracker *tracker)
 {
 	*prep = (struct prep){.config = *config, .tree = tree, .tracker = tracker};
+	prep->grants = granted_load_table(tree, config->grants.initial);
 	overlay_init(&prep->overlay, tree, tracker);
 	prep_set_capacity(prep, config->capacity);
 	buf_init(&prep->path, INT32_MAX); /* a learner may have a larger jute.maxbuffer */
 	buf_init(&prep->acls, txn_size_max(config->jute_maxbuffer));
 	buf_init(&prep->parts, txn_size_max(config->jute_maxbuffer));
+	buf_init(&prep->granted_ids, SIZE_MAX);
 	buf_init(&prep->warning, txn_size_max(config->jute_maxbuffer));
 }
 
 void prep_release(struct prep *prep)
 {
+	zk_grants_unref(prep->grants);
 	overlay_release(&prep->overlay);
 	buf_release(&prep->path);
 	buf_release(&prep->acls);
 	buf_release(&prep->parts);
+	buf_release(&prep->granted_ids);
 	buf_release(&prep->warning);
 }
 
@@ -175,8 +179,10 @@ static enum zk_code prep_reconfig(struct prep *prep, const struct prep_request *
 	buf_reset(&prep->parts);
 	code = prep->config.reconfigure(prep->config.reconfigure_data, reconfig, request->zxid,
 					&prep->parts);
-	permission = prep_find_permitted(prep, request, bytes_of_text(TREE_CONFIG_PATH),
-					 ZK_PERM_WRITE, &znode);
+	permission = granted_is_admin(&prep->granted)
+			     ? ZK_OK
+			     : prep_find_permitted(prep, request, bytes_of_text(TREE_CONFIG_PATH),
+						   ZK_PERM_WRITE, &znode);
 	/* A client without the permission must not fill the log. */
 	prep->has_reason = code == ZK_BADARGUMENTS || code == ZK_MARSHALLINGERROR;
 	if (prep->has_reason && permission == ZK_OK) {
@@ -319,6 +325,7 @@ static enum zk_code prep_part(struct prep *prep, const struct prep_request *requ
 			      const struct request *part, const struct request_multi *rest,
 			      bool *is_raising, struct txn_record *ret_record)
 {
+	enum zk_code code;
 	int32_t counter;
 
 	if (*is_raising) {
@@ -327,6 +334,11 @@ static enum zk_code prep_part(struct prep *prep, const struct prep_request *requ
 		ret_record->delete.path = part->path_version.path;
 		return ZK_OK;
 	}
+	code = prep_check_grant(prep, request, part);
+	if (code != ZK_OK)
+		return code;
+	if (prep_writes_table(prep, part))
+		return ZK_BADARGUMENTS;
 	if (zk_opcode_feature(part->opcode))
 		return prep_keeper_part(prep, request, part, jute_left(&rest->reader), ret_record);
 	if (part->opcode != ZK_OP_CREATE || !zk_counter_read_raise(&part->create.acls, &counter))
@@ -505,13 +517,25 @@ static void encode_error(struct prep *prep, const struct prep_request *request, 
 	encode(prep, request, &record, ret_txn);
 }
 
+static void end_table_write(struct prep *prep, enum zk_code code)
+{
+	zk_grants_unref(code == ZK_OK ? prep->grants : prep->next_grants);
+	if (code == ZK_OK)
+		prep->grants = prep->next_grants;
+	prep->next_grants = NULL;
+	buf_reset(&prep->granted_ids);
+}
+
 int prep_request(struct prep *prep, const struct prep_request *request, struct buf *ret_txn)
 {
 	struct txn_record record = {0};
 	struct request operation;
+	bool writes_table = false;
 	enum zk_code code;
 
 	ASSERT(request->opcode != ZK_OP_CHECK);
+	prep_find_granted(prep, request);
+	prep->missing.right = ZK_RIGHT_NONE;
 	prep->limit = PREP_LIMIT_NONE;
 	prep->has_reason = false;
 	prep->checked_size = prep->walked_size = 0;
@@ -523,8 +547,14 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	} else {
 		if (!request_read(request->opcode, request->body, &operation))
 			return -EBADMSG;
-		code = prep_alone(prep, request, &operation, &record);
-		if (code == ZK_OK)
+		code = prep_check_grant(prep, request, &operation);
+		writes_table = code == ZK_OK && prep_writes_table(prep, &operation);
+		/* A full memory must not prevent a revocation. */
+		if (writes_table)
+			code = prep_write_table(prep, request, &operation, &record);
+		else if (code == ZK_OK)
+			code = prep_alone(prep, request, &operation, &record);
+		if (code == ZK_OK && !writes_table)
 			code = check_memory(prep, request);
 	}
 	if (code == ZK_OK)
@@ -533,6 +563,8 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 		code = prep_refuse_at(prep, PREP_LIMIT_TXN_SIZE, BYTES_NULL, ZK_BADARGUMENTS);
 	if (code != ZK_OK)
 		encode_error(prep, request, code, ret_txn);
+	if (writes_table)
+		end_table_write(prep, code);
 	if (prep->has_reason) /* One that does not fit is left out. */
 		(void)txn_append_reason(ret_txn, buf_bytes(&prep->parts),
 					txn_size_max(prep->config.jute_maxbuffer));
@@ -546,6 +578,20 @@ void prep_refuse(struct prep *prep, const struct prep_request *request, enum zk_
 	overlay_begin(&prep->overlay);
 	encode_error(prep, request, code, ret_txn);
 	ASSERT(!ret_txn->error);
+}
+
+enum zk_code prep_first_table(struct prep *prep, zxid_t zxid, msec_t time_ms, struct buf *ret_txn)
+{
+	const struct prep_request request = {.zxid = zxid, .time_ms = time_ms};
+	struct txn_record record = {0};
+	enum zk_code code;
+
+	overlay_begin(&prep->overlay);
+	code = prep_create_table(prep, &request, ZK_OP_CREATE,
+				 zk_grants_text(prep->config.grants.initial), &record);
+	if (code == ZK_OK)
+		encode(prep, &request, &record, ret_txn);
+	return code;
 }
 
 /* ---- what time removes ---- */

@@ -82,6 +82,7 @@ struct prep_config {
 	prep_removal_limits_fn *removal_limits;
 	void *removal_data;
 	struct prep_grants grants;
+	int32_t timeout_max_ms; /* of a session */
 };
 
 enum prep_limit {
@@ -123,7 +124,12 @@ struct prep {
 	 */
 	enum prep_limit limit;
 	struct bytes limit_path;
-	bool has_reason;      /* The last prep_request failed for the reason in parts. */
+	bool has_reason;          /* The last prep_request failed for the reason in parts. */
+	struct zk_grant missing;  /* The last prep_request lacked this grant, unless it is NONE. */
+	struct zk_grants *grants; /* the table after the last proposal; or NULL */
+	struct zk_grants *next_grants; /* The request at hand stores this one. */
+	struct granted granted;        /* to the request at hand */
+	struct buf granted_ids;        /* for which that was looked up; or empty */
 	zxid_t reconfig_zxid; /* the last one proposed: there is no other until it is applied */
 };
 
@@ -176,6 +182,12 @@ void prep_create_session(struct prep *prep, session_id_t session_id, int32_t tim
  */
 bool prep_remove(struct prep *prep, const struct znode *znode, zxid_t zxid, msec_t time_ms,
 		 struct buf *ret_txn);
+
+/*
+ * Store the initial grants as the table. Return NODEEXISTS, and no transaction, if a znode has its
+ * name.
+ */
+enum zk_code prep_first_table(struct prep *prep, zxid_t zxid, msec_t time_ms, struct buf *ret_txn);
 
 /* The tree is at zxid now. */
 void prep_applied(struct prep *prep, zxid_t zxid);

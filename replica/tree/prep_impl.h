@@ -10,6 +10,19 @@
 /* Append a part to the multi that is being made. */
 void prep_append_part(struct prep *prep, const struct txn_record *record);
 
+/* ---- prep_grants.c ---- */
+
+void prep_find_granted(struct prep *prep, const struct prep_request *request);
+/* Call it before any lookup, so that a refusal does not show whether the znode exists. */
+enum zk_code prep_check_grant(struct prep *prep, const struct prep_request *request,
+			      const struct request *operation);
+bool prep_writes_table(const struct prep *prep, const struct request *operation);
+/* This sets next_grants, unless it deletes the table. */
+enum zk_code prep_write_table(struct prep *prep, const struct prep_request *request,
+			      const struct request *operation, struct txn_record *ret_record);
+enum zk_code prep_create_table(struct prep *prep, const struct prep_request *request, int32_t type,
+			       struct bytes text, struct txn_record *ret_record);
+
 /* ---- prep_keeper.c ---- */
 
 /*
@@ -32,6 +45,9 @@ enum zk_code prep_find_permitted(struct prep *prep, const struct prep_request *r
 /* Return whether the znode can never be deleted. */
 bool prep_is_special(struct bytes path);
 void prep_put_deleted(struct prep *prep, zxid_t zxid, struct bytes path);
+/* Create a persistent child of /zookeeper without any permission, and complete its record. */
+enum zk_code prep_put_system_znode(struct prep *prep, const struct prep_request *request,
+				   struct txn_create *create);
 
 /* An operation that succeeds changes the overlay, and returns its record. */
 enum zk_code prep_create(struct prep *prep, const struct prep_request *request,

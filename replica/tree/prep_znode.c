@@ -221,6 +221,22 @@ static enum zk_code check_vacancy(struct prep *prep, struct bytes path,
 	return ZK_OK;
 }
 
+enum zk_code prep_put_system_znode(struct prep *prep, const struct prep_request *request,
+				   struct txn_create *create)
+{
+	struct overlay_znode parent;
+	bool has_parent = overlay_look(&prep->overlay, parent_path(create->path), &parent);
+	enum zk_code code;
+
+	ASSERT(has_parent);
+	code = check_vacancy(prep, create->path, &parent);
+	if (code != ZK_OK)
+		return code;
+	create->parent_cversion = next_cversion(&parent);
+	put_created(prep, request, create, 0, &parent);
+	return ZK_OK;
+}
+
 /* Check the parent and the name, and that the znode does not exist yet. */
 static enum zk_code check_place(struct prep *prep, const struct prep_request *request,
 				const struct request_create *create, struct bytes *ret_path,

@@ -31,6 +31,7 @@ static void write_claim(const struct zab *zab, int64_t sid, struct buf *buf)
 		.logged = zab_traits(zab).is_blank ? 0 : zab->durable.logged,
 		.version = bytes_of_text(zab->config.version),
 		.process_id = zab_own_process(zab),
+		.has_grants = zab->config.has_grants,
 	};
 	struct mark own;
 

@@ -75,7 +75,8 @@ static bool has_quorum(const struct zab *zab, enum learner_phase phase)
 void leader_link_closed(struct zab *zab, struct learner *learner)
 {
 	learner->link = ZAB_LINK_NONE;
-	leader_drop(zab, learner, LOG_LEVEL_INFO, "the connection has ended");
+	leader_drop(zab, learner, learner->sid < 0 ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO,
+		    "the connection has ended");
 	if (!zab_is_master(zab) && !zab_last_seen(zab) &&
 	    zab->lead->successor == zab->config.myid && !has_quorum(zab, LEARNER_INFORMED))
 		zab->lead->check_at_ms = zab->now_ms;

@@ -35,7 +35,8 @@ void leader_accept(struct zab *zab, zab_link_t link)
 void leader_send_info(struct zab *zab, const struct learner *learner, uint32_t epoch)
 {
 	struct zab_packet packet = zab_plain(ZAB_LEADERINFO, zxid_make(epoch, 0));
-	struct zab_leader_info info = {.identity = zab->lead->identity};
+	struct zab_leader_info info = {.identity = zab->lead->identity,
+				       .has_grants = zab->config.has_grants};
 	/* Otherwise the learner takes the voter set from this server's lines in NEWLEADER. */
 	bool has_voter_sets = zab_is_master(zab) ? zab->storing.voter_sets.count > 0
 						 : !voter_sets_match(&zab->storing.voter_sets,

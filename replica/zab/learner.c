@@ -245,6 +245,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		.destination = zab->follow->destination,
 		.trunc_floor = zab_traits(zab).is_confirmed ? zab->delivered : 0,
 		.has_readers = zab->config.has_readers,
+		.has_grants = zab->config.has_grants,
 	};
 	struct zab_packet packet =
 		zab_plain(zab->state == ZAB_OBSERVING ? ZAB_OBSERVERINFO : ZAB_FOLLOWERINFO,
@@ -259,7 +260,7 @@ void learner_connected(struct zab *zab, zab_link_t link)
 		return;
 	}
 	zab->follow->link = link;
-	buf_init(&buf, 64 + ENSEMBLE_VERSION_SIZE);
+	buf_init(&buf, 72 + ENSEMBLE_VERSION_SIZE);
 	zab_learner_info_write(&buf, &info);
 	packet.data = buf_bytes(&buf);
 	zab_send_packet(zab, link, &packet);

@@ -146,6 +146,7 @@ struct zab_config {
 	msec_t silence_ms;
 	bool logs_moves;  /* The application logs the moves of sessions while it leads. */
 	bool has_readers; /* The application exchanges READERS packets. */
+	bool has_grants;  /* The application enforces grants, and the core announces that. */
 };
 /* ZooKeeper's sample values, members empty. history_*_max are ours: 32 MiB, 100,000. */
 void zab_config_init(struct zab_config *config);

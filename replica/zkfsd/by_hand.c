@@ -364,6 +364,7 @@ static void say_restored(const struct config *config, const char *source,
 	printf("All sessions are expired, and %zu ephemeral znodes are removed.\n",
 	       report->removed_count);
 	printf("The history continues from epoch %" PRId64 ".\n", report->epoch);
+	fputs(report->grants, stdout);
 	if (config_is_ensemble(config))
 		printf("Start all voters, in any order. Every other server, observers included, "
 		       "must be empty%s.\n",
@@ -411,16 +412,22 @@ static int export(const struct config *config, const struct arguments *arguments
 	const char *dir = arguments->dir;
 	struct data_summary summary = {0};
 	int error = export_is_in_place(config, dir) ? check_port(config, ret_error) : 0;
+	bool was_closed = false;
 	char *folder;
 
 	if (error)
 		return error;
-	error = export_data(config, dir, &summary, ret_error);
+	error = export_data(config, dir, &summary, &was_closed, ret_error);
 	if (error)
 		return store_advise(error, ret_error);
 	folder = mem_printf("%s/version-2", dir);
 	say(folder, &summary);
 	free(folder);
+	if (was_closed)
+		fputs("zkfsd: warning: the export carries no grants, so a server that starts with "
+		      "it "
+		      "is open to everybody, as far as ACLs allow\n",
+		      stderr);
 	return 0;
 }
 

@@ -289,6 +289,8 @@ int conn_peer_user(const struct conn *conn, uid_t *ret_user);
 
 /* Whom its certificate is for (tls/name.h); NULL: it has shown none. */
 const char *conn_peer_subject(const struct conn *conn);
+/* Return whether that certificate is valid for the host. */
+bool conn_peer_is_for_host(const struct conn *conn, const char *host);
 bool conn_has_tls(const struct conn *conn);
 
 /*

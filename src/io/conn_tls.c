@@ -186,6 +186,11 @@ const char *conn_refusal(const struct conn *conn, int error)
 	}
 }
 
+bool conn_peer_is_for_host(const struct conn *conn, const char *host)
+{
+	return conn->tls && tls_is_for_host(conn->tls, host);
+}
+
 const char *conn_peer_subject(const struct conn *conn)
 {
 	return conn->tls ? tls_subject(conn->tls) : NULL;

@@ -10,6 +10,7 @@
 #include "src/base/mem.h"
 #include "src/tls/credentials.h"
 #include "src/tls/expiry.h"
+#include "src/tls/name.h"
 #include "src/tls/pipe.h"
 #include "src/tls/revocation.h"
 #include "src/tls/stamp.h"
@@ -26,6 +27,7 @@ struct tls_context {
 	struct responders *responders;  /* NULL: they are not asked */
 	struct stamp stamps[FILES_MAX]; /* as they were read last, or tried */
 	X509 *first_to_expire;          /* NULL: there is no key store */
+	char *subject;                  /* of the own certificate; or NULL */
 	_Atomic int64_t expiry_s;       /* of that certificate, for other threads */
 	time_t reminded_s;              /* of its expiry; 0: never */
 };
@@ -275,6 +277,18 @@ static void note_expiry(struct tls_context *context, const struct credentials *k
 	sk_X509_free(others);
 }
 
+static void note_subject(struct tls_context *context, const struct credentials *keys)
+{
+	free(context->subject);
+	context->subject =
+		keys->certificates ? name_of_subject(sk_X509_value(keys->certificates, 0)) : NULL;
+}
+
+const char *tls_context_subject(const struct tls_context *context)
+{
+	return context->subject;
+}
+
 void tls_context_check_expiry(struct tls_context *context)
 {
 	time_t now_s = time(NULL);
@@ -320,6 +334,7 @@ static int load(struct tls_context *context, struct error *ret_error)
 					 "-importcert",
 					 options->trust_store.name));
 	note_expiry(context, &keys, &anchors);
+	note_subject(context, &keys);
 	SSL_CTX_free(context->ssl); /* its sessions have it for as long as they last */
 	context->ssl = ssl;
 	ssl = NULL;
@@ -466,6 +481,7 @@ void tls_context_free(struct tls_context *context)
 	if (!context || --context->uses > 0)
 		return;
 	SSL_CTX_free(context->ssl);
+	free(context->subject);
 	X509_free(context->first_to_expire);
 	revocation_free(context->revocation);
 	responders_free(context->responders);

@@ -92,6 +92,9 @@ struct tls_context *tls_context_ref(struct tls_context *context);
  */
 int64_t tls_context_expiry_s(const struct tls_context *context);
 
+/* Return the subject of the own certificate (name.h), or NULL. It is valid until a renewal. */
+const char *tls_context_subject(const struct tls_context *context);
+
 /* Calls on_warning, at most once a day, if that time is near (expiry.h). */
 void tls_context_check_expiry(struct tls_context *context);
 

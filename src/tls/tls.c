@@ -190,6 +190,11 @@ const char *tls_error(const struct tls *tls)
 	return tls->error ? tls->error : "";
 }
 
+bool tls_is_for_host(const struct tls *tls, const char *host)
+{
+	return tls->subject && name_is_for_host(SSL_get0_peer_certificate(tls->ssl), host);
+}
+
 const char *tls_subject(const struct tls *tls)
 {
 	return tls->subject;

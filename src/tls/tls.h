@@ -80,5 +80,7 @@ struct buf *tls_output(struct tls *tls);
 const char *tls_error(const struct tls *tls);
 /* The subject of the peer's certificate (name.h); NULL: it has shown none. */
 const char *tls_subject(const struct tls *tls);
+/* Return whether the peer has shown a certificate that is valid for the host. */
+bool tls_is_for_host(const struct tls *tls, const char *host);
 
 #endif

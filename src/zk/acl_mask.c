@@ -1,5 +1,7 @@
 #include "src/zk/acl_mask.h"
 
+#include "src/zk/grants.h"
+
 void zk_acls_write_masked(struct buf *buf, const struct zk_acls *acls)
 {
 	struct zk_acl acl;
@@ -10,7 +12,8 @@ void zk_acls_write_masked(struct buf *buf, const struct zk_acls *acls)
 					    ? memchr(acl.id.data, ':', bytes_size(acl.id))
 					    : NULL;
 
-		if (!bytes_equal_text(acl.scheme, "digest") || !colon) {
+		if (!colon || !(bytes_equal_text(acl.scheme, "digest") ||
+				bytes_equal_text(acl.scheme, ZK_GRANTS_SCHEME))) {
 			zk_acl_write(buf, &acl);
 			continue;
 		}

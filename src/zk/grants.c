@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/map.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/base/siphash.h"
@@ -13,6 +14,7 @@
 #define SHORT_PREFIX "x509:CN="
 
 enum { SHOWN_SIZE_MAX = 200 };
+enum scheme { SCHEME_X509, SCHEME_SASL, SCHEME_DIGEST, SCHEME_USER, SCHEME_COUNT };
 
 struct row {
 	struct zk_grant grant;
@@ -21,6 +23,7 @@ struct row {
 };
 
 struct zk_grantee {
+	struct map_entry by_id;
 	struct bytes identity;
 	const struct row *rows;
 	size_t count;
@@ -35,6 +38,7 @@ struct zk_grants {
 	size_t count;
 	struct zk_grantee *grantees;
 	size_t grantee_count;
+	struct map by_id[SCHEME_COUNT];
 };
 
 /* ---- one row ---- */
@@ -91,16 +95,26 @@ static bool is_uid(struct bytes id)
 	return digits[0] != '0' || bytes_size(id) == 1;
 }
 
+/* Return SCHEME_COUNT for any other. */
+static enum scheme scheme_of(struct bytes name)
+{
+	if (bytes_equal_text(name, "x509"))
+		return SCHEME_X509;
+	if (bytes_equal_text(name, "sasl"))
+		return SCHEME_SASL;
+	if (bytes_equal_text(name, "digest"))
+		return SCHEME_DIGEST;
+	return bytes_equal_text(name, "user") ? SCHEME_USER : SCHEME_COUNT;
+}
+
 static bool is_identity(struct bytes id)
 {
-	struct bytes scheme = take_until(&id, ':');
+	enum scheme scheme = scheme_of(take_until(&id, ':'));
 
-	if (bytes_size(id) == 0)
+	if (scheme == SCHEME_COUNT || bytes_size(id) == 0)
 		return false;
-	if (bytes_equal_text(scheme, "user"))
-		return is_uid(id);
-	if (!bytes_equal_text(scheme, "digest"))
-		return bytes_equal_text(scheme, "x509") || bytes_equal_text(scheme, "sasl");
+	if (scheme != SCHEME_DIGEST)
+		return scheme != SCHEME_USER || is_uid(id);
 	(void)take_until(&id, ':'); /* Anybody can log in with the user's name. */
 	return bytes_size(id) > 0;
 }
@@ -153,10 +167,15 @@ static bool has_colon(struct bytes text)
 	return bytes_size(text) > 0 && memchr(text.data, ':', bytes_size(text));
 }
 
+static bool has_attribute(struct bytes name)
+{
+	return bytes_begins_with(name, bytes_of_text("CN="));
+}
+
 void zk_grants_append_identity(struct buf *identity, struct bytes name)
 {
 	if (bytes_size(name) > 0 && !has_colon(name))
-		buf_append_text(identity, SHORT_PREFIX);
+		buf_append_text(identity, has_attribute(name) ? "x509:" : SHORT_PREFIX);
 	buf_append(identity, name.data, bytes_size(name));
 }
 
@@ -167,7 +186,7 @@ struct bytes zk_grants_name_of(struct bytes identity)
 	if (!bytes_begins_with(identity, bytes_of_text(SHORT_PREFIX)))
 		return identity;
 	(void)take_until(&name, '='); /* That is the prefix. */
-	return bytes_size(name) == 0 || has_colon(name) ? identity : name;
+	return bytes_size(name) == 0 || has_colon(name) || has_attribute(name) ? identity : name;
 }
 
 /* Append the rows of the right at *at, and advance past its paths. */
@@ -325,9 +344,13 @@ static void index_rows(struct zk_grants *grants)
 	grants->grantees = mem_alloc(grants->count * sizeof(*grants->grantees));
 	for (struct row *row = grants->rows; row < grants->rows + grants->count; row++) {
 		if (!grantee || !bytes_equal(grantee->identity, row->grant.identity)) {
+			struct bytes id = row->grant.identity;
+			enum scheme scheme = scheme_of(take_until(&id, ':'));
+
 			grantee = &grants->grantees[grants->grantee_count++];
 			*grantee =
 				(struct zk_grantee){.identity = row->grant.identity, .rows = row};
+			map_insert(&grants->by_id[scheme], &grantee->by_id, id);
 		}
 		add_row(grantee, row);
 	}
@@ -339,6 +362,8 @@ struct zk_grants *zk_grants_parse(struct bytes text, struct error *ret_error)
 	size_t size = bytes_size(text);
 
 	*grants = (struct zk_grants){.refs = 1, .text = mem_dup(size > 0 ? text.data : "", size)};
+	for (enum scheme scheme = 0; scheme < SCHEME_COUNT; scheme++)
+		map_init(&grants->by_id[scheme]);
 	if (read_rows(grants, bytes_of(grants->text, size), ret_error) < 0) {
 		zk_grants_unref(grants);
 		return NULL;
@@ -359,6 +384,8 @@ void zk_grants_unref(struct zk_grants *grants)
 {
 	if (!grants || --grants->refs > 0)
 		return;
+	for (enum scheme scheme = 0; scheme < SCHEME_COUNT; scheme++)
+		map_release(&grants->by_id[scheme]);
 	free(grants->grantees);
 	free(grants->rows);
 	free(grants->text);
@@ -367,41 +394,55 @@ void zk_grants_unref(struct zk_grants *grants)
 
 /* ---- lookups ---- */
 
+struct bytes zk_grants_text(const struct zk_grants *grants)
+{
+	return bytes_of_text(grants->text);
+}
+
 const struct zk_grant *zk_grants_at(const struct zk_grants *grants, size_t at)
 {
 	return at < grants->count ? &grants->rows[at].grant : NULL;
 }
 
-struct wanted {
-	struct bytes scheme;
-	struct bytes id;
-};
-
-/* No scheme begins with another, so this is the order of the whole identities. */
-static int compare_wanted(const void *key, const void *item)
-{
-	const struct wanted *wanted = key;
-	struct bytes id = ((const struct zk_grantee *)item)->identity;
-	int order = bytes_compare(wanted->scheme, take_until(&id, ':'));
-
-	return order != 0 ? order : bytes_compare(wanted->id, id);
-}
-
 const struct zk_grantee *zk_grants_find(const struct zk_grants *grants, struct bytes scheme,
 					struct bytes id)
 {
-	if (grants->grantee_count == 0)
-		return NULL;
-	return bsearch(&(struct wanted){scheme, id}, grants->grantees, grants->grantee_count,
-		       sizeof(*grants->grantees), compare_wanted);
+	enum scheme known = scheme_of(scheme);
+	struct map_entry *entry = known < SCHEME_COUNT && !bytes_is_null(id)
+					  ? map_find(&grants->by_id[known], id)
+					  : NULL;
+
+	return entry ? map_item(entry, struct zk_grantee, by_id) : NULL;
+}
+
+const struct zk_grantee *zk_grants_find_identity(const struct zk_grants *grants,
+						 struct bytes identity)
+{
+	struct bytes scheme = take_until(&identity, ':');
+
+	return zk_grants_find(grants, scheme, identity);
 }
 
 enum zk_right zk_grants_rank_of(const struct zk_grants *grants, struct bytes identity)
 {
-	struct bytes scheme = take_until(&identity, ':');
-	const struct zk_grantee *grantee = zk_grants_find(grants, scheme, identity);
+	const struct zk_grantee *grantee = zk_grants_find_identity(grants, identity);
 
 	return grantee ? zk_grantee_rank(grantee) : ZK_RIGHT_NONE;
+}
+
+enum zk_right zk_grants_greatest_right(const struct zk_grants *grants, struct bytes path)
+{
+	enum zk_right greatest = ZK_RIGHT_NONE;
+
+	for (size_t at = 0; at < grants->grantee_count; at++) {
+		enum zk_right right = zk_grantee_rank(&grants->grantees[at]);
+
+		if (right == ZK_RIGHT_NONE)
+			right = zk_grantee_right_at(&grants->grantees[at], path);
+		if (right > greatest)
+			greatest = right;
+	}
+	return greatest == ZK_RIGHT_REVOKED ? ZK_RIGHT_NONE : greatest;
 }
 
 const struct zk_grant *zk_grantee_at(const struct zk_grantee *grantee, size_t at)
@@ -422,6 +463,14 @@ uint64_t zk_grantee_hash(const struct zk_grantee *grantee)
 
 enum zk_right zk_grantee_right_at(const struct zk_grantee *grantee, struct bytes path)
 {
+	const struct zk_grant *ignored;
+
+	return zk_grantee_search(grantee, path, &ignored);
+}
+
+enum zk_right zk_grantee_search(const struct zk_grantee *grantee, struct bytes path,
+				const struct zk_grant **ret_row)
+{
 	size_t low = grantee->rank_count, high = grantee->count;
 	const struct row *covering;
 
@@ -434,8 +483,10 @@ enum zk_right zk_grantee_right_at(const struct zk_grantee *grantee, struct bytes
 			high = middle;
 	}
 	covering = low > grantee->rank_count ? find_covering(&grantee->rows[low - 1], path) : NULL;
-	if (covering)
+	if (covering) {
+		*ret_row = &covering->grant;
 		return covering->greatest;
+	}
 	return low < grantee->count && zk_path_is_within(grantee->rows[low].grant.path, path)
 		       ? ZK_RIGHT_PASS
 		       : ZK_RIGHT_NONE;

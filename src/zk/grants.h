@@ -22,8 +22,8 @@
  * unmarked znode of the same name means nothing. These requests must stand alone, not in a multi:
  *
  *	create with zk_grants_mark()	closes; for the super user, or a server's owner (erase.h)
- *	setData				replaces the table; for administrators
- *	delete				opens; for administrators
+ *	setData				replaces the table; for those, and for administrators
+ *	delete				opens; for the same
  *
  * If the leader refuses one with BADARGUMENTS, the body of the reply is a buffer with the reason.
  * A server without grants answers the create with INVALIDACL.
@@ -76,7 +76,7 @@ struct zk_grant {
 int zk_grant_check(const struct zk_grant *grant, struct error *ret_error);
 void zk_grant_write(struct buf *text, const struct zk_grant *grant);
 
-/* People call the identity x509:CN=web1 just web1. These two functions convert. */
+/* People call the identity x509:CN=web1 just web1, or CN=web1. These two functions convert. */
 void zk_grants_append_identity(struct buf *identity, struct bytes name);
 struct bytes zk_grants_name_of(struct bytes identity);
 
@@ -108,13 +108,19 @@ struct zk_grants *zk_grants_parse(struct bytes text, struct error *ret_error);
 struct zk_grants *zk_grants_ref(struct zk_grants *grants);
 void zk_grants_unref(struct zk_grants *grants);
 
+struct bytes zk_grants_text(const struct zk_grants *grants);
 /* The rows are sorted by identity, and then by path. Return NULL after the last. */
 const struct zk_grant *zk_grants_at(const struct zk_grants *grants, size_t at);
 /* Return NULL if the identity SCHEME:ID has no row. */
 const struct zk_grantee *zk_grants_find(const struct zk_grants *grants, struct bytes scheme,
 					struct bytes id);
-/* Return ADMIN, MEMBER, REVOKED or NONE for a whole identity, such as x509:CN=server-1. */
+/* The same for a whole identity, such as x509:CN=server-1. */
+const struct zk_grantee *zk_grants_find_identity(const struct zk_grants *grants,
+						 struct bytes identity);
+/* Return ADMIN, MEMBER, REVOKED or NONE. */
 enum zk_right zk_grants_rank_of(const struct zk_grants *grants, struct bytes identity);
+/* Return the right at the path of a client that has all identities of the table. */
+enum zk_right zk_grants_greatest_right(const struct zk_grants *grants, struct bytes path);
 
 const struct zk_grant *zk_grantee_at(const struct zk_grantee *grantee, size_t at);
 enum zk_right zk_grantee_rank(const struct zk_grantee *grantee);
@@ -122,5 +128,8 @@ enum zk_right zk_grantee_rank(const struct zk_grantee *grantee);
 uint64_t zk_grantee_hash(const struct zk_grantee *grantee);
 /* Return the greatest right that the rows with paths give. The path need not be valid. */
 enum zk_right zk_grantee_right_at(const struct zk_grantee *grantee, struct bytes path);
+/* The same. If the right is READ or greater, *ret_row is a row that covers the path. */
+enum zk_right zk_grantee_search(const struct zk_grantee *grantee, struct bytes path,
+				const struct zk_grant **ret_row);
 
 #endif

@@ -142,5 +142,9 @@ char *zk_path_join(struct bytes parent, struct bytes name)
 
 bool zk_path_is_system(struct bytes path)
 {
-	return zk_path_is_within(path, bytes_of_text("/zookeeper"));
+	static const char top[] = "/zookeeper";
+	const size_t size = sizeof(top) - 1;
+
+	return bytes_size(path) >= size && memcmp(path.data, top, size) == 0 &&
+	       (bytes_size(path) == size || ((const char *)path.data)[size] == '/');
 }
