@@ -182,6 +182,28 @@ static void on_lost(struct mount *mount)
 			 client_server(mount->fs.client), *why ? why : "no answer");
 }
 
+/* With other rights, an equal zxid no longer means equal names, values and ACLs. */
+static void on_grants(const struct zk_reply *reply, void *data)
+{
+	struct fs *fs = data;
+
+	if (!own_grants_take(fs, reply) || fs->closing)
+		return;
+	log_info("session", "this client's grants have changed; reporting all files as changed");
+	change_went_back(fs);
+	change_compare_all(fs);
+}
+
+static void ask_for_grants(struct fs *fs)
+{
+	struct zk_request request;
+
+	zk_request_get_data(&request, bytes_of_text(ZK_GRANTS_OWN_PATH), false);
+	request.connection_bound = true;
+	/* After a failure, the next connection asks again. */
+	(void)client_submit(fs->client, &request, on_grants, fs, NULL);
+}
+
 static void on_connected(struct mount *mount, bool new_session)
 {
 	bool compares =
@@ -203,6 +225,7 @@ static void on_connected(struct mount *mount, bool new_session)
 	identity_ask(&mount->fs);
 	if (mount->setup == SETUP_WAITING && mount->phase < MOUNT_CLOSING)
 		mount_set_up(mount);
+	ask_for_grants(&mount->fs);
 	znode_probe_limits(&mount->fs);
 	if (mount->phase == MOUNT_UNMOUNTED)
 		return;
@@ -631,6 +654,7 @@ static void release(struct mount *mount)
 	files_free(fs->files);
 	predecessors_release(&fs->predecessors);
 	identity_release(&fs->identity);
+	own_grants_release(&fs->own_grants);
 	caller_mounts_release(&fs->confinement.mounts);
 	dir_free_all(fs);
 	virtual_free(fs->virtual);

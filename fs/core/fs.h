@@ -14,6 +14,7 @@
 #include "fs/core/incidents.h"
 #include "fs/core/node.h"
 #include "fs/core/options.h"
+#include "fs/core/own_grants.h"
 #include "fs/core/predecessor.h"
 #include "fs/core/retry.h"
 #include "fs/core/znode.h"
@@ -101,6 +102,7 @@ struct fs {
 	struct node_table nodes;
 	struct predecessors predecessors;
 	struct identity identity;
+	struct own_grants own_grants;
 	struct files *files;           /* open files: fs/file/file.h */
 	struct admission *admission;   /* fs/file/admit.h */
 	struct contenders *contenders; /* for locks: fs/lock/contender.h */

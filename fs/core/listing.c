@@ -157,7 +157,9 @@ bool listing_lacks(struct fs *fs, struct bytes path)
 	struct znode *dir = dir_of(fs, path);
 	const struct cached_listing *listing;
 
-	if (!dir || !znode_is_recent(fs, dir) || znode_peek_stat(fs, path))
+	/* The server leaves a name without a grant out of its list, although it may exist. */
+	if (!dir || !znode_is_recent(fs, dir) || znode_peek_stat(fs, path) ||
+	    own_grants_at(fs, path) == ZK_RIGHT_NONE)
 		return false;
 	listing = listing_of(&fs->znodes, dir);
 	if (!listing || has(listing, path) || may_miss_event(fs, listing))

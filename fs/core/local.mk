@@ -15,6 +15,7 @@ fs_libfs_a_SOURCES += \
 	%D%/grant.c %D%/grant.h \
 	%D%/helper.c %D%/helper.h \
 	%D%/identity.c %D%/identity.h \
+	%D%/own_grants.c %D%/own_grants.h \
 	%D%/incidents.h \
 	%D%/inval.c %D%/inval.h \
 	%D%/invalidator.c %D%/invalidator.h \

@@ -9,6 +9,7 @@
 #include "fs/file/handle.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/opcode.h"
 #include "src/zk/path.h"
 #include "src/zk/record.h"
 #include "src/zk/rename_marker.h"
@@ -79,6 +80,19 @@ static bool has_current_acl(const struct fs *fs, const struct znode *znode, msec
 	return znode_is_recent(fs, znode) && znode->confirmed_ms >= since_ms;
 }
 
+/* A grant may allow less than the ACL. With REGISTER, it depends on who owns the znode. */
+static int32_t perms_of_world(const struct fs *fs, struct bytes path, const struct zk_acls *acls)
+{
+	int32_t perms = protect_perms_of_world(acls);
+
+	return own_grants_at(fs, path) >= ZK_RIGHT_WRITE ? perms : perms & ~ZK_PERM_WRITE;
+}
+
+bool access_may_create(const struct fs *fs, struct bytes path, bool is_ephemeral)
+{
+	return own_grants_at(fs, path) >= (is_ephemeral ? ZK_RIGHT_REGISTER : ZK_RIGHT_WRITE);
+}
+
 bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when_ms)
 {
 	msec_t since_ms = fresh_proof_since_ms(fs, when_ms);
@@ -88,7 +102,7 @@ bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when
 	if (access && (access->latest_perms & perm) && access->latest_ms >= since_ms)
 		return true;
 	return znode && has_current_acl(fs, znode, since_ms) &&
-	       ((protect_perms_of_world(&znode->acl.list) | (access ? access->perms : 0)) & perm);
+	       ((perms_of_world(fs, path, &znode->acl.list) | (access ? access->perms : 0)) & perm);
 }
 
 static void learn(struct fs *fs, struct bytes path, int32_t perms, const struct zk_stat *stat)
@@ -218,10 +232,11 @@ static void probe_create(struct checking *checking)
 	struct bytes path = bytes_of_text(checking->path);
 	char *child = notice_path(path, &(struct rename_marker){0});
 	const struct zk_acls open = zk_acls_open();
+	int32_t flags = access_may_create(checking->fs, path, false) ? ZK_PERSISTENT : ZK_EPHEMERAL;
 	struct zk_request request;
 
 	zk_request_multi_begin(&request);
-	zk_request_multi_create(&request, bytes_of_text(child), bytes_of("", 0), &open, 0);
+	zk_request_multi_create(&request, bytes_of_text(child), bytes_of("", 0), &open, flags);
 	zk_request_multi_check(&request, path, VERSION_IMPOSSIBLE);
 	zk_request_multi_end(&request);
 	request.intent = ZK_INTENT_AGAIN;
@@ -241,7 +256,8 @@ static int32_t perms_of(const struct checking *checking, const struct zk_get_acl
 	const struct access *access = find(checking->fs, bytes_of_text(checking->path),
 					   response->stat.czxid, response->stat.aversion);
 
-	return protect_perms_of_world(&response->acls) | (access ? access->perms : 0);
+	return perms_of_world(checking->fs, bytes_of_text(checking->path), &response->acls) |
+	       (access ? access->perms : 0);
 }
 
 static void on_acl(const struct zk_reply *reply, void *data)
@@ -260,8 +276,10 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		answer(checking, error);
 	else if (checking->perm == ZK_PERM_WRITE)
 		probe(checking);
-	else
+	else if (access_may_create(checking->fs, bytes_of_text(checking->path), true))
 		probe_create(checking);
+	else
+		answer(checking, 0); /* The grant is for one child, so a probe would be refused. */
 }
 
 void access_ask(struct fs *fs, struct bytes path, int32_t perm, file_then_fn then, void *data)

@@ -13,7 +13,8 @@
  * tells that by itself, and the ACL alone doesn't either: the server may ignore
  * ACLs (skipACL), and decides itself which ids this session has. So:
  *
- *  - what the ACL allows `world:anyone`, and what this session has done, is allowed;
+ *  - what the grants and the ACL's `world:anyone` allow is allowed, and so is what this session
+ *    has done;
  *  - else the server is asked by a setData with a version that no znode has: it
  *    checks the permission before the version (PrepRequestProcessor). For a create it is
  *    asked by a multi whose second operation fails.
@@ -22,6 +23,9 @@
  * aversion. A zkfsd reports their changes; on other servers they must have been read lately.
  */
 enum { ACCESS_COUNT_MAX = 10000 };
+
+/* Return whether the grants allow a new znode at the path. The other functions don't check that. */
+bool access_may_create(const struct fs *fs, struct bytes path, bool is_ephemeral);
 
 /* perm is ZK_PERM_WRITE or ZK_PERM_CREATE. The write came at the loop time when_ms. */
 bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when_ms);

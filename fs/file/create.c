@@ -370,6 +370,9 @@ void open_missing(struct opening *opening)
 
 	if (opening->mode.ephemeral && has_unborn_rival(opening))
 		opening_refuse(opening, EEXIST);
+	else if (!opening->is_data &&
+		 !access_may_create(fs, bytes_of_text(opening->path), opening->mode.ephemeral))
+		make_now(opening); /* The server refuses it, and logs the missing grant. */
 	else if (opening->mode.tethered)
 		znode_get(fs, bytes_of_text(opening->path), ZNODE_STAT, on_tethered_name, opening);
 	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
