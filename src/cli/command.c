@@ -11,6 +11,7 @@
 #include "src/cli/input.h"
 #include "src/cli/members.h"
 #include "src/cli/past.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 
 static const struct option options_add_watch[] = {{.name = "m", .has_value = true}, {0}};
@@ -30,6 +31,11 @@ static const struct option options_get[] = {
 	{.name = "s"}, {.name = "w"}, {.name = "b"}, {.name = "x"}, {0}};
 static const struct option options_get_acl[] = {{.name = "s"}, {0}};
 static const struct option options_erase[] = {{.name = "n"}, {0}};
+static const struct option options_grant[] = {{.name = "-force"}, {0}};
+static const struct option options_grants[] = {{.name = "enforce", .is_one_of = true},
+					       {.name = "open", .is_one_of = true},
+					       {.name = "-force"},
+					       {0}};
 static const struct option options_log[] = {{.name = "R"},
 					    {.name = "p"},
 					    {.name = "n", .has_value = true},
@@ -129,6 +135,7 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .operands_max = 1,
 	 .run = command_delquota,
+	 .needs_admin = true,
 	 .writes = true},
 	{.name = "digest",
 	 .usage = "[-a algorithm] user",
@@ -174,6 +181,20 @@ const struct command commands[] = {
 	 .usage = "path",
 	 .operands_max = 1,
 	 .run = command_get_ephemerals},
+	{.name = "grant",
+	 .usage = "[--force] name right [path]...",
+	 .options = options_grant,
+	 .operands_min = 2,
+	 .operands_max = SIZE_MAX,
+	 .run = command_grant,
+	 .writes = true,
+	 .is_extension = true},
+	{.name = "grants",
+	 .usage = "[-enforce [name right [path]...] | -open] [--force]",
+	 .options = options_grants,
+	 .operands_max = SIZE_MAX,
+	 .run = command_grants,
+	 .is_extension = true},
 	{.name = "handover",
 	 .usage = "[id]",
 	 .operands_max = 1,
@@ -255,6 +276,13 @@ const struct command commands[] = {
 	 .writes = true,
 	 .dry_run = "n",
 	 .is_extension = true},
+	{.name = "revoke",
+	 .usage = "name [path | admin | member]...",
+	 .operands_min = 1,
+	 .operands_max = SIZE_MAX,
+	 .run = command_revoke,
+	 .writes = true,
+	 .is_extension = true},
 	{.name = "rmr",
 	 .usage = "path",
 	 .options = options_deleteall,
@@ -289,6 +317,7 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .operands_max = 1,
 	 .run = command_setquota,
+	 .needs_admin = true,
 	 .writes = true},
 	{.name = "shed",
 	 .usage = "[percentage]",
@@ -372,8 +401,17 @@ static bool has_too_many(const struct command *command, const struct arguments *
 
 static bool is_write(const struct command *command, const struct arguments *arguments)
 {
+	if (command->run == command_grants)
+		return arguments_have(arguments, "-force");
 	return command->writes &&
 	       !(command->dry_run && arguments_have(arguments, command->dry_run));
+}
+
+static enum zk_right needed_right(const struct command *command, const struct arguments *arguments)
+{
+	if (command->needs_admin)
+		return ZK_RIGHT_ADMIN;
+	return is_write(command, arguments) ? ZK_RIGHT_WRITE : ZK_RIGHT_READ;
 }
 
 static int refuse_write(struct shell *shell, const struct command *command)
@@ -410,10 +448,13 @@ static int run_found(struct shell *shell, const struct command *command, const s
 	status = check(shell, command, &arguments);
 	if (status == SHELL_OK && !command->is_local && arguments.count > 0)
 		past_pin(shell, arguments.operands[0], &moment);
+	shell->need = (struct shell_need){.right = needed_right(command, &arguments)};
 	if (status == SHELL_OK)
 		status = command->run(shell, &arguments);
 	past_unpin(shell, &moment);
 	members_close(shell);
+	if (rights_explain_refusal(shell) && status == SHELL_OK)
+		status = SHELL_FAILED;
 	arguments_release(&arguments);
 	return status;
 }

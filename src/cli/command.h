@@ -24,6 +24,7 @@ struct command {
 	command_function *run;
 	bool writes;         /* It can change the tree or the ensemble, */
 	const char *dry_run; /* except with this option; or NULL */
+	bool needs_admin;    /* in a closed ensemble */
 	bool is_local;       /* needs no session */
 	bool is_offline;     /* as the only command, it needs no connection */
 	bool is_extension;   /* Apache's shell lacks it, and so does the list after a mistake */
@@ -58,6 +59,8 @@ command_function command_add_watch, command_removewatches;
 command_function command_erase, command_log, command_revert;
 /* command_compare.c */
 command_function command_compare;
+/* command_grants.c */
+command_function command_grant, command_grants, command_revoke;
 /* command_top.c */
 command_function command_top;
 /* command_config.c */

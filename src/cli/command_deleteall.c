@@ -15,6 +15,7 @@
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/cli/command.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/list_limit.h"
 #include "src/zk/path.h"
@@ -48,6 +49,7 @@ struct places {
 };
 
 struct deletion {
+	const char *path; /* as the user gave it */
 	struct shell *shell;
 	struct session *session;
 	size_t batch_count_max;
@@ -321,9 +323,10 @@ static bool delete_range(struct deletion *deletion, size_t at, size_t end, size_
 	return is_good;
 }
 
-/* Apache's shell exits with 0 after this message too. */
-static int report_leftovers(struct shell *shell)
+/* Apache's shell exits with 0 after this message too. A missing grant makes it a failure. */
+static int report_leftovers(struct shell *shell, const char *path)
 {
+	rights_note_refusal(shell, path);
 	(void)shell_fail(shell, "Failed to delete some node(s) in the subtree!");
 	return SHELL_OK;
 }
@@ -347,7 +350,7 @@ static int delete_in_rounds(struct deletion *deletion)
 	if (deletion->failed_code == ZK_OK && round->count == 0)
 		return SHELL_OK;
 	status = deletion->failed_code != ZK_OK ? fail_survey(deletion)
-						: report_leftovers(deletion->shell);
+						: report_leftovers(deletion->shell, deletion->path);
 	if (deletion->has_lost_batch)
 		status = fail_lost(deletion->shell);
 	if (deletion->deleted_count > 0)
@@ -408,11 +411,13 @@ static int run_deletion(struct deletion *deletion, const char *whole, int64_t co
 }
 
 /* A count_max of 0 leaves the size of the transactions open. */
-static int delete_subtree(struct shell *shell, const char *whole, int64_t count_max)
+static int delete_subtree(struct shell *shell, const char *path, const char *whole,
+			  int64_t count_max)
 {
 	struct deletion deletion = {
 		.shell = shell,
 		.session = shell->session,
+		.path = path,
 		.batch_count_max = count_max ? (size_t)count_max : BATCH_DEFAULT,
 		.known_count = 1,
 		.shows_progress = isatty(STDERR_FILENO),
@@ -438,10 +443,11 @@ int command_deleteall(struct shell *shell, const struct arguments *arguments)
 	whole = session_path(shell->session, path);
 	/* No server deletes the root, and the rounds would learn that only at their end. */
 	if (strcmp(whole, "/") == 0)
-		status =
-			rehearse(shell, whole) == SHELL_OK ? report_leftovers(shell) : SHELL_FAILED;
+		status = rehearse(shell, whole) == SHELL_OK ? report_leftovers(shell, path)
+							    : SHELL_FAILED;
 	else
-		status = delete_subtree(shell, whole, count_text ? number_max(count_max, 1) : 0);
+		status = delete_subtree(shell, path, whole,
+					count_text ? number_max(count_max, 1) : 0);
 	free(whole);
 	return status;
 }

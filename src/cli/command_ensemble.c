@@ -1,6 +1,7 @@
 /* The commands about the ensemble as a whole: status and handover. */
 #include "src/base/number.h"
 #include "src/cli/command.h"
+#include "src/cli/rights.h"
 #include "src/client/ensemble_survey.h"
 #include "src/zk/code.h"
 #include "src/zk/ensemble_text.h"
@@ -151,10 +152,12 @@ static int request_handover(struct shell *shell, int64_t target)
 	request.connection_bound = true;
 	jute_write_long(&request.frame, target);
 	(void)session_ask(shell->session, &request, &answer); /* the answer has the code */
-	if (answer.code == ZK_NOAUTH)
+	if (answer.code == ZK_NOAUTH) {
 		status = shell_fail(shell, "handover: only the super user may move the leadership");
-	else if (answer.code != ZK_OK && answer.code != ZK_CONNECTIONLOSS)
+		rights_note_refusal(shell, NULL);
+	} else if (answer.code != ZK_OK && answer.code != ZK_CONNECTIONLOSS) {
 		status = shell_fail_code(shell, &answer, NULL);
+	}
 	answer_release(&answer);
 	return status;
 }

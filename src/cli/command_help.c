@@ -42,8 +42,16 @@ static const char *const descriptions[][2] = {
 	{"getAcl", "Prints the ACL of a znode.\n" STAT},
 	{"getAllChildrenNumber", "Counts the znodes below a path, at any depth.\n"},
 	{"getEphemerals", "Lists the session's ephemeral znodes whose paths have this prefix.\n"},
+	{"grant", "Gives rights, as in: grant web1 read /config register /services/web\n"
+		  "The rights read, register and write take paths; admin and member take none.\n"
+		  "A name is a certificate's CN, sasl:USER, digest:USER:HASH or user:USER.\n"
+		  "  --force     even to a revoked name, whose old key then works again\n"},
+	{"grants", "Lists all grants for an administrator, and otherwise your own.\n"
+		   "  -enforce    close an open ensemble; first lists who would lose access\n"
+		   "  -open       remove all grants and revocations, so that only ACLs apply\n"
+		   "  --force     do it; without this option, these two change nothing\n"},
 	{"handover", "Moves the leadership to that server, or to any follower that is in sync.\n"
-		     "Only the super user may do that.\n"},
+		     "Only the super user or an administrator may do that.\n"},
 	{"help", "Lists the commands, or describes one.\n"},
 	{"history", "Prints the last commands of this run, with their numbers for redo.\n"},
 	{"listquota", "Prints the quota of a subtree, and its current usage.\n"},
@@ -81,6 +89,8 @@ static const char *const descriptions[][2] = {
 	 "  --exclude   leave this subtree alone; can be repeated\n"
 	 "  --force     continue although a sequence number may repeat, or a file become "
 	 "readable\n"},
+	{"revoke", "Takes all rights from each name, and closes its connections.\n"
+		   "With paths, admin or member after a name, removes only those rows.\n"},
 	{"set", "Replaces the value of a znode.\n"
 		"  -b          the value is given in base64\n" INPUT STAT IF},
 	{"setAcl", "Replaces the ACL of a znode by scheme:id:permissions[,...], with permissions\n"

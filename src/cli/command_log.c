@@ -261,7 +261,8 @@ int command_log(struct shell *shell, const struct arguments *arguments)
 			       .is_recursive = arguments_have(arguments, "R"),
 			       .is_verbose = true};
 	struct listing listing = {.shell = shell,
-				  .has_patches = arguments_have(arguments, "p"),
+				  .has_patches = arguments_have(arguments, "p") ||
+						 bytes_equal_text(log.path, ZK_GRANTS_PATH),
 				  .is_json = arguments_have(arguments, "-json"),
 				  .count_max = INT64_MAX};
 	int status = whole ? SHELL_OK : SHELL_FAILED;

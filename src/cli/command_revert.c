@@ -5,6 +5,7 @@
 #include "src/base/mem.h"
 #include "src/cli/command.h"
 #include "src/cli/revert.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -301,6 +302,8 @@ int command_revert(struct shell *shell, const struct arguments *arguments)
 		status = revert_plan(&revert);
 	if (status == SHELL_OK)
 		status = follow_plan(&revert, arguments);
+	if (revert.obstacle_count > 0)
+		rights_note_refusal(shell, path);
 	release(&revert);
 	free(whole);
 	return status;

@@ -12,6 +12,7 @@
 #include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/cli/members.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/shed.h"
@@ -42,10 +43,12 @@ struct round {
 
 static int fail_for(struct shell *shell, const char *server, int32_t code)
 {
-	if (code == ZK_NOAUTH)
+	if (code == ZK_NOAUTH) {
+		rights_note_refusal(shell, NULL);
 		return shell_fail(shell,
 				  "shed: you need all permissions on /, and must be the super "
 				  "user, be named in its ACL, or connect to localhost");
+	}
 	if (code == ZK_UNIMPLEMENTED)
 		return shell_fail(shell,
 				  "shed: %s runs Apache ZooKeeper, which can't shed connections "

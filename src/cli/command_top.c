@@ -7,6 +7,7 @@
 #include "src/base/number.h"
 #include "src/base/utf8.h"
 #include "src/cli/command.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/largest.h"
 #include "src/zk/load.h"
@@ -61,6 +62,8 @@ static bool add_server(struct shell *shell, const struct zk_server *server, stru
 
 	zk_request_sync(&request, bytes_of_text(ZK_LOAD_PATH));
 	(void)session_ask(session, &request, &answer); /* the code is in the answer */
+	if (answer.code == ZK_NOAUTH)
+		rights_note_refusal(shell, NULL);
 	why = add_answer(&answer, sum);
 	if (why)
 		(void)shell_fail(shell, "%s:%u is not counted: %s", server->host, server->port,

@@ -194,6 +194,9 @@ static int create(struct shell *shell, const struct creation *creation, struct b
 	zk_request_create(&request, bytes_of_text(path), data, acls, creation->flags,
 			  creation->ttl_ms);
 	free(path);
+	shell->need.is_at_parent = zk_create_is_sequential(creation->flags);
+	if (zk_create_is_ephemeral(creation->flags))
+		shell->need.right = ZK_RIGHT_REGISTER;
 	if (session_ask(shell->session, &request, &answer) == ZK_OK)
 		tell_created(shell, creation, &answer);
 	else

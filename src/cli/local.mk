@@ -10,6 +10,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/command_digest.c \
 	%D%/command_ensemble.c \
 	%D%/command_erase.c \
+	%D%/command_grants.c \
 	%D%/command_help.c \
 	%D%/command_log.c \
 	%D%/command_quota.c \
@@ -37,6 +38,7 @@ src_cli_libcli_a_SOURCES = \
 	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
 	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
 	%D%/revert_hint.c %D%/revert_version.c \
+	%D%/rights.c %D%/rights.h \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \
 	%D%/shell.c %D%/shell.h \

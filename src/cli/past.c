@@ -8,6 +8,7 @@
 #include "src/base/number.h"
 #include "src/cli/members.h"
 #include "src/cli/past_log.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
@@ -94,6 +95,8 @@ int past_fail(struct shell *shell, const struct past_answer *answer, const char 
 {
 	if (past_is_lost(answer))
 		return shell_fail_code(shell, &answer->wire, path);
+	if (answer->past.status == ZK_PAST_NOAUTH && path)
+		rights_note_refusal(shell, path);
 	return print_message(shell, answer, path);
 }
 

@@ -10,6 +10,7 @@
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
 #include "src/cli/past.h"
+#include "src/cli/rights.h"
 #include "src/zk/code.h"
 
 /* ---- what is printed ---- */
@@ -56,6 +57,8 @@ int shell_fail_code(struct shell *shell, const struct answer *answer, const char
 	buf_release(&text);
 	if (answer->reason)
 		(void)shell_fail(shell, "%s", answer->reason);
+	if (answer->code == ZK_NOAUTH)
+		rights_note_refusal(shell, path);
 	past_explain(shell, answer->code, path);
 	return SHELL_FAILED;
 }

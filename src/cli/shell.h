@@ -5,6 +5,7 @@
 #include "src/cli/session.h"
 #include "src/cli/settings.h"
 #include "src/cli/words.h"
+#include "src/zk/grants.h"
 
 /*
  * The shell between its commands (cli/command.h) and its input: one session at a time, where output
@@ -14,6 +15,13 @@ enum { SHELL_OK = 0, SHELL_FAILED = 1, SHELL_UNKNOWN = 3, SHELL_NO_COMMAND = 127
 
 /* Lines that history and redo know; those before are forgotten. */
 enum { SHELL_HISTORY_MAX = 10000 };
+
+/* The grant that the running command needs, to explain a refusal (rights.h). */
+struct shell_need {
+	enum zk_right right;
+	bool is_at_parent;
+	char *refused_path; /* whole; "" if the request had none; NULL without a refusal */
+};
 
 struct shell {
 	struct loop loop;
@@ -28,6 +36,7 @@ struct shell {
 	struct member_sessions *members; /* of the running command (members.h), or NULL */
 	struct multi *multi;             /* while its lines are read (multi.h), or NULL */
 	bool may_write;                  /* false: skipped_config may be for other servers */
+	struct shell_need need;
 	bool prints_watches;
 	bool has_ephemerals; /* a znode was made that ends with the session */
 	bool is_ended;       /* by quit */
