@@ -1,5 +1,6 @@
 dist_man_MANS += \
 	%D%/zkcli.1 \
+	%D%/zkfs-access.7 \
 	%D%/zkfs-backup.8 \
 	%D%/zkfs-init.8 \
 	%D%/zkfs-install.8 \
