@@ -57,10 +57,10 @@ cmocka.h
 '
 
 # The driver's parts in their order (replica/driver/driver_impl.h); none includes a later one.
-driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words clients listen move feeds peers budget members commit open restore transfer body admin view checkup'
+driver_parts='impl limits metrics room history store repair wrong_tree past sasl memory ports turn words grants clients listen move feeds peers budget members commit open restore transfer body admin view checkup'
 
 # The server's modules from the bottom up (replica/server/server_impl.h); none includes a later one.
-server_parts='action queue connection limiting reply local lease ping touch shed keeper authentication usage holders sides past proposal forecast barrier watching read forward sync move removal relay learners establish intake role hold commit'
+server_parts='action queue connection grants limiting reply local lease ping touch shed keeper authentication usage holders sides past proposal forecast barrier watching read forward sync move removal relay learners establish intake role hold commit'
 
 # The consensus core's modules from the bottom up (replica/zab/zab_impl.h); none calls a later one.
 zab_parts='election_trace election_votes election_send formation candidacy election election_check
@@ -74,7 +74,7 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 fs_parts='
 core/
 	stored_name name attrs value zkfs_dir announced journal reply process fresh znode_fresh znode
-	retry node listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
+	retry node own_grants listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
 	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
 	attr_store birth budget call credentials
 	node_bare node_age place node_znode operands options predecessor signals trace

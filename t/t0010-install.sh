@@ -25,7 +25,7 @@ test_expect_success 'programs and manual pages are where they belong' - <<\EOT
 		test -x "root$prefix/bin/$program" || { echo "no $program" >&2; return 1; }
 	done &&
 	for page in man1/zkcli.1 man1/zkrun.1 man8/zkfs.8 man8/mount.zkfs.8 man8/zkfsd.8 man7/zkfs-recipes.7 man7/zkfsd-migrate.7 \
-		man7/zkfsd-http.7 man7/zkfsd-operations.7 man5/zoo.cfg.5 man8/zkfs-init.8 man1/zkCli.sh.1 man8/zkServer.sh.8 \
+		man7/zkfs-access.7 man7/zkfsd-http.7 man7/zkfsd-operations.7 man5/zoo.cfg.5 man8/zkfs-init.8 man1/zkCli.sh.1 man8/zkServer.sh.8 \
 		man7/zkfs-semantics.7
 	do
 		test -s "root$prefix/share/man/$page" || { echo "no $page" >&2; return 1; }

@@ -168,14 +168,19 @@ test_expect_success 'a connect request that does not decode closes the connectio
 EOT
 
 test_expect_success 'a wrong password gets the answer of an expired session' - <<\EOT
-	raw "$server_port" <<-\EOF
+	TEST_SERVER=$TEST_SERVER raw "$server_port" <<-\EOF
+	import os
 	s = Client(port)
 	timeout, session, password = s.connect()
 	assert timeout == 5000 and session != 0
 	t = Client(port)
 	assert t.connect(session, b"x" * 16) == (0, 0, b"\0" * 16)
 	assert t.is_closed()
-	assert s.is_closed()
+	if os.environ["TEST_SERVER"] == "apache":
+	    assert s.is_closed()
+	else:
+	    s.send_frame(struct.pack(">ii", -2, 11))
+	    assert s.reply() == (-2, 0)
 	u = Client(port)
 	assert u.connect(session, password)[1] == session
 	EOF

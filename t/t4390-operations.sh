@@ -15,7 +15,7 @@ localize () {
 	sed "s,/backup/,$PWD/backup/,; s,/etc/zkfs,$PWD/$host,; s,/var/lib/zkfs,$PWD/$host/data,g
 		s|zkcli |&-server $(address_of 1 2 3 | paste -sd,) -authfile super.auth |
 		s,zkfs-install --repair,mkdir $host/data; echo $host >$host/data/myid; zkServer.sh start,
-		/^zkfs-init /d; /^scp /d; /^ssh /d; s,server.4=zk4.*,'$(line_of 4)',
+		/^zkfs-init /d; / grant /d; / revoke /d; /^scp /d; /^ssh /d; s,server.4=zk4.*,'$(line_of 4)',
 		s,/srv/embedded,$PWD/embedded/data,; s,10m,${moment-},"
 }
 

@@ -94,6 +94,7 @@ install_client () {
 
 test_expect_success 'an installed client has a mount, and zkcli and mount need no options' - <<\EOT
 	admin "zkfs-init --client app && zkfs-init --client other" &&
+	admin "zkcli grant app read / other read /" &&
 	printf '# no final newline' | at zk4 "cat >/etc/fstab" &&
 	install_client app &&
 	wait_for 20 "at zk4 grep public /zk/public" &&
@@ -149,7 +150,8 @@ test_expect_success "a folder with a running member's ID is not installed" '
 test_expect_success 'a member that is added after a revocation refuses the certificate' - <<\EOT
 	provide zk4 &&
 	admin "$(example "Revoke a certificate")" &&
-	admin "zkfs-init --add zk4" && install_fourth &&
+	admin "zkfs-init --add zk4 && zkcli grant server-4 member client-4 write /" &&
+	install_fourth &&
 	wait_for 60 'admin "cd clients/other && zkcli -q -timeout 2000 -server zk4 ls /"' &&
 	test_fails_with revoked admin "cd clients/app && zkcli -q -timeout 2000 -server zk4 ls /"
 EOT
@@ -161,7 +163,7 @@ test_expect_success 'reinstalling a node does not lose its revocations' '
 
 test_expect_success 'a folder is not installed without the login that the hosts require' - <<\EOT
 	provide zk4 &&
-	printf 'enforce.auth.%s\n' enabled=true schemes=digest >lines &&
+	printf 'enforce.auth.%s\n' enabled=true schemes=grants,digest >lines &&
 	each_node 'at $node "cat >>/etc/zkfs/zoo.cfg && zkServer.sh restart" <lines' &&
 	wait_for 60 'admin "zkcli -q ls /"' &&
 	test_fails_with "the members require a login" install_fourth &&

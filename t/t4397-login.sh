@@ -76,6 +76,7 @@ EOT
 
 test_expect_success 'a client reads private files only if it is given the login' - <<\EOT
 	provide zk4 && admin "zkfs-init --client app && zkfs-init --client trusted" &&
+	admin "zkcli grant app read / trusted read /" &&
 	install_folder clients/app zk4 && wait_for 20 "at zk4 grep public /zk/public" &&
 	test_fails_with "Permission denied" at zk4 cat /zk/key &&
 	test_fails_with "$REFUSED" at zk4 zkcli get /key &&
@@ -106,7 +107,8 @@ test_expect_success 'a wider chmod still opens what a private mode has closed' '
 '
 
 test_expect_success 'a new member gets the current login' '
-	provide zk4 && admin "zkfs-init --add zk4" && install_folder zk4 zk4 &&
+	provide zk4 && admin "zkfs-init --add zk4" &&
+	admin "zkcli grant server-4 member client-4 write /" && install_folder zk4 zk4 &&
 	wait_for 60 "reads_files zk4"
 '
 
@@ -120,7 +122,7 @@ test_expect_success 'a client with the login is shut out when its certificate is
 	cp ensemble/new.auth ensemble/clients/trusted/login.auth &&
 	admin "cd clients/trusted && zkcli -q -server zk1 get /key" &&
 	admin "$(example "Revoke a certificate" | sed s,/app/,/trusted/,)" &&
-	operate "Revoke a certificate" 2 &&
+	operate "Revoke a certificate" 2 && operate "Restart without an outage" &&
 	test_fails_with revoked admin "cd clients/trusted && zkcli -q -timeout 2000 -server zk1 get /key"
 EOT
 

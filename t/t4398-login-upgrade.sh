@@ -120,6 +120,14 @@ test_expect_success "zkcli and a new member get the login, and a client reads no
 	wait_for 60 "at zk4 'cat /zk/key-*'"
 EOT
 
+test_expect_success 'the upgraded ensemble is closed by one command, and its nodes keep their sessions' - <<\EOT
+	cut_power zk4 && at zk2 touch /zk/.ephemeral/held &&
+	admin "cd clients/app && zkcli -q stat /zookeeper/quota" &&
+	admin "zkcli -q grants -enforce --force" &&
+	all_serve && share_keys && at zk1 test -e /zk/held &&
+	test_fails_with "zkcli grant app read /zookeeper" admin "cd clients/app && zkcli -q stat /zookeeper/quota"
+EOT
+
 nodes="zk1 zk2 zk3 zk4"
 each_node 'cut_power $node'
 

@@ -25,6 +25,7 @@ fuzzers = \
 	%D%/fuzz-backup \
 	%D%/fuzz-jaas \
 	%D%/fuzz-attrs \
+	%D%/fuzz-grants \
 	%D%/fuzz-jks \
 	%D%/fuzz-load \
 	%D%/fuzz-past \

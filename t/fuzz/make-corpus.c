@@ -519,6 +519,14 @@ static const char *const said[] = {
 	"\xff\xed\xa0\x80\xe2\x80\xae \x01\\",
 };
 
+static const char *const tables[] = {
+	"x509:CN=web1\tread\t/config\nx509:CN=web1\tregister\t/services/web\n",
+	"sasl:a\twrite\t/a\nsasl:a\tread\t/a/b\nsasl:a\tread\t/a!\nsasl:a\tread\t/a\n\n"
+	"sasl:a\tregister\t/ab/c\nuser:33\tread\t/",
+	"digest:boss:hash=\tadmin\nx509:CN=server-1\tmember\nx509:CN=web2\trevoked\n",
+	"x509:CN=web1\tread\t/config\r\n",
+};
+
 static const char *const attributes[] = {
 	"zkfs=1;type=file;mode=0644;uid=0;gid=33",
 	"zkfs=1;type=dir;mode=2750;mtime=1577836800.123456789;stamp=00c0ffee;ctime=1577836800000",
@@ -722,7 +730,7 @@ int main(int argc, char **argv)
 		"text",     "config",   "client",   "packet", "members",  "notification",
 		"election", "replica",  "apache",   "jaas",   "jks",      "admin",
 		"reconfig", "cli",      "takeover", "backup", "attrs",    "ensemble",
-		"load",     "past",     "history",
+		"load",     "past",     "history",  "grants",
 	};
 
 	if (argc != 2) {
@@ -763,6 +771,7 @@ int main(int argc, char **argv)
 	add_texts("admin", said, sizeof(said) / sizeof(said[0]));
 	add_texts("jaas", logins, sizeof(logins) / sizeof(logins[0]));
 	add_texts("attrs", attributes, sizeof(attributes) / sizeof(attributes[0]));
+	add_texts("grants", tables, sizeof(tables) / sizeof(tables[0]));
 	add_texts("cli", lines, sizeof(lines) / sizeof(lines[0]));
 	/* One without an entry; the regressions have a whole one. */
 	add("jks", 1, nothing, bytes_of("\xfe\xed\xfe\xed\0\0\0\2\0\0\0\0", 12));

@@ -20,7 +20,7 @@ provide () {
 	new_host "$1" &&
 	at "$1" rm -rf /etc/zkfs /var/lib/zkfs /zk /backup &&
 	at "$1" ln -sf true /usr/bin/apt &&
-	(cd "$srcdir/scripts" && tar -c zk* -C "$builddir" zkfs zkfsd zkcli) |
+	(cd "$srcdir/scripts" && tar -c zk* -C "$builddir" zkfs zkfsd zkcli zkrun) |
 		at "$1" tar -C /usr/bin -x &&
 	at "$1" ln -sf /usr/bin/zkfs /sbin/mount.zkfs
 }

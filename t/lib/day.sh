@@ -180,10 +180,10 @@ do
 	EOT
 done
 
-test_expect_success 'Grow takes four commands, and disconnects nobody' - <<\EOT
+test_expect_success 'Grow takes five commands, and disconnects nobody' - <<\EOT
 	provide zk4 &&
 	wait_for 60 mounts_are_home &&
-	test_equal 4 "$(example Grow | wc -l)" &&
+	test_equal 5 "$(example Grow | wc -l)" &&
 	operate Grow &&
 	nodes="zk1 zk2 zk3 zk4" && all_is_well &&
 	connections | head -n "$(wc -l <before)" | test_cmp before - &&
@@ -363,8 +363,9 @@ serves_certificate () {
 		"$(admin "openssl s_client -connect $1:2281 -cert admin.pem </dev/null" | openssl x509 -noout -serial)"
 }
 
-test_expect_success 'Add a client, and Renew a certificate' - <<\EOT
-	operate "Add a client" >out &&
+test_expect_success 'a new client, and Renew a certificate' - <<\EOT
+	admin "zkfs-init --client app && zkcli grant app read / &&
+		cd clients/app && zkcli -q whoami" >out &&
 	test_grep "x509: CN=app" out &&
 	wait_for 60 mounts_are_home &&
 	cp ensemble/zk1/server.pem old.pem &&
@@ -378,8 +379,8 @@ EOT
 
 test_expect_success SYSTEMD 'an installed client mounts at boot, before its services' - <<\EOT
 	provide zk4 &&
-	admin "zkfs-init --client web1 && scp -rp clients/web1 root@zk4: &&
-		ssh root@zk4 zkfs-install web1" &&
+	admin "zkfs-init --client web1 && zkcli grant web1 read /writes &&
+		scp -rp clients/web1 root@zk4: && ssh root@zk4 zkfs-install web1" &&
 	printf '%s\n' '[Unit]' RequiresMountsFor=/zk '[Service]' Type=oneshot RemainAfterExit=yes \
 		'ExecStart=/bin/ls /zk/writes' '[Install]' WantedBy=multi-user.target |
 		at zk4 "cat >/etc/systemd/system/lister.service && systemctl enable lister" &&
@@ -409,7 +410,7 @@ EOT
 
 test_expect_success 'Revoke a certificate' - <<\EOT
 	admin "$(example "Revoke a certificate")" &&
-	each_node 'operate "Revoke a certificate" 2 $node' &&
+	each_node 'operate "Revoke a certificate" 2 $node && operate "Restart without an outage" 1 $node' &&
 	all_is_well &&
 	test_fails_with revoked admin "cd clients/app && zkcli -q -timeout 3000 ls /"
 EOT

@@ -9,6 +9,7 @@ EXTRA_DIST += \
 	%D%/budget.sh \
 	%D%/clickhouse.py \
 	%D%/clone.sh \
+	%D%/closed.sh \
 	%D%/cluster.py \
 	%D%/cluster.sh \
 	%D%/cmocka-tap.sh \
@@ -29,6 +30,7 @@ EXTRA_DIST += \
 	%D%/failure.sh \
 	%D%/fresh.py \
 	%D%/fresh.sh \
+	%D%/grants-model.py \
 	%D%/greedy.py \
 	%D%/history-model.py \
 	%D%/holders.py \

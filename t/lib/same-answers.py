@@ -556,7 +556,11 @@ class Conversation:
             else:
                 new.close()
             if way == "liar":
-                old.await_close()
+                if connections is servers[0]:
+                    old.await_close()
+                elif not old.is_open():
+                    sys.exit("a wrong password has closed the owner's connection")
+                connections[role] = old.again()
             for at, connection in enumerate(connections):
                 outcome.append(connection.is_open())
                 if not outcome[-1]:

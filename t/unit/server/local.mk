@@ -5,6 +5,7 @@ unit_tests += \
 	%D%/test-ensemble \
 	%D%/test-ensemble-requests \
 	%D%/test-ensemble-return \
+	%D%/test-grants \
 	%D%/test-last-listing \
 	%D%/test-load \
 	%D%/test-local-sessions \

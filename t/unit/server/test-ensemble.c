@@ -628,7 +628,7 @@ static void test_wrong_password_is_refused_by_the_learner(void **state)
 	fake_send_connect(a, 2, id, bytes_of("0123456789abcdef", 16), 0);
 	assert_int_equal(fake_take_session(a, 2), 0);
 	assert_true(fake_is_closed(a, 2));
-	assert_true(fake_is_closed(a, 1));
+	assert_false(fake_is_closed(a, 1));
 }
 
 static void test_client_may_have_seen_the_epochs_begin_and_no_more(void **state)

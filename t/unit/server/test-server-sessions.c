@@ -55,14 +55,14 @@ static void expect_invalid_session(struct fake_driver *driver, connection_id_t i
 	assert_true(fake_is_closed(driver, id));
 }
 
-static void test_wrong_password_kicks_and_is_refused(void **state)
+static void test_wrong_password_is_refused_and_spares_the_owner(void **state)
 {
 	struct fake_driver *driver = *state;
 	session_id_t id = fake_connect(driver, 1);
 
 	fake_send_connect(driver, 2, id, bytes_of("0123456789abcdef", 16), 0);
 	expect_invalid_session(driver, 2);
-	assert_true(fake_is_closed(driver, 1));
+	assert_false(fake_is_closed(driver, 1));
 	fake_send_connect(driver, 3, id, BYTES_NULL, 0);
 	expect_invalid_session(driver, 3);
 }
@@ -280,7 +280,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_session_moves_to_a_new_connection),
-		TEST(test_wrong_password_kicks_and_is_refused),
+		TEST(test_wrong_password_is_refused_and_spares_the_owner),
 		TEST(test_unknown_session_is_refused),
 		TEST(test_client_of_the_future_is_sent_away),
 		TEST(test_timeout_is_clamped_and_old_clients_get_the_old_response),

@@ -6,6 +6,7 @@ unit_tests += \
 	%D%/test-store \
 	%D%/test-store-append \
 	%D%/test-store-chores \
+	%D%/test-store-closed \
 	%D%/test-store-commit \
 	%D%/test-store-damage \
 	%D%/test-store-generations \

@@ -101,7 +101,7 @@ static void every_guard_is_refused_without_its_last_letter(void **state)
 		count++;
 	}
 	/* A guard whose key is not in the table would be missing here. runAs is too short. */
-	assert_int_equal(count, 36);
+	assert_int_equal(count, 37);
 	expect("", "runas=zkfs", "write runAs,");
 }
 
