@@ -367,15 +367,15 @@ void open_missing(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 	struct bytes dir_path = bytes_of_text(opening->dir->path);
+	/* Such a create is sent at once, so that the server refuses it and logs the reason. */
+	bool lacks_grant = !opening->is_data && !access_may_create(fs, bytes_of_text(opening->path),
+								   opening->mode.ephemeral);
 
 	if (opening->mode.ephemeral && has_unborn_rival(opening))
 		opening_refuse(opening, EEXIST);
-	else if (!opening->is_data &&
-		 !access_may_create(fs, bytes_of_text(opening->path), opening->mode.ephemeral))
-		make_now(opening); /* The server refuses it, and logs the missing grant. */
-	else if (opening->mode.tethered)
+	else if (opening->mode.tethered && !lacks_grant)
 		znode_get(fs, bytes_of_text(opening->path), ZNODE_STAT, on_tethered_name, opening);
-	else if (!can_be_unborn(opening) || parent_is_ephemeral(opening))
+	else if (lacks_grant || !can_be_unborn(opening) || parent_is_ephemeral(opening))
 		make_now(opening);
 	else if (opening->is_data)
 		access_check(fs, dir_path, ZK_PERM_WRITE, on_may_create, opening);
