@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "fs/core/listing.h"
-#include "fs/core/request.h"
+#include "fs/cache/listing.h"
 #include "fs/file/handle.h"
 #include "fs/lock/lock.h"
+#include "fs/request/request.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"

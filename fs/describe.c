@@ -4,7 +4,7 @@
 #include <linux/fuse.h>
 #include <string.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/past/old.h"
 #include "fs/past/past.h"
 

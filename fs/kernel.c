@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/request.h"
-#include "fs/core/trace.h"
 #include "fs/describe.h"
+#include "fs/host/mountpoint.h"
 #include "fs/mount_flags.h"
-#include "fs/mountpoint.h"
 #include "fs/ops.h"
 #include "fs/past_ops.h"
+#include "fs/request/request.h"
+#include "fs/request/trace.h"
 #include "src/base/log.h"
 
 /* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
@@ -45,7 +45,7 @@ static void on_init(void *data, struct fuse_conn_info *connection)
 	connection->time_gran = 1;
 	want(connection, FUSE_CAP_ASYNC_READ, true);
 	want(connection, FUSE_CAP_ATOMIC_O_TRUNC, true);
-	want(connection, FUSE_CAP_DONT_MASK, true); /* see fs/core/birth.h */
+	want(connection, FUSE_CAP_DONT_MASK, true); /* see fs/modes/birth.h */
 	want(connection, FUSE_CAP_FLOCK_LOCKS, true);
 	want(connection, FUSE_CAP_POSIX_LOCKS, true);
 	/* Without it, a second LOOKUP in a directory waits for the first one, uninterruptibly. */

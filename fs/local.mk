@@ -6,37 +6,27 @@ endif
 fs_libfs_a_CPPFLAGS = $(AM_CPPFLAGS) -DZKFSD_PATH='"$(bindir)/zkfsd"'
 fs_libfs_a_SOURCES = \
 	%D%/check.c %D%/check.h \
-	%D%/child.c %D%/child.h \
-	%D%/chroot.c %D%/chroot.h \
-	%D%/command_line.c %D%/command_line.h \
-	%D%/configured.c %D%/configured.h \
 	%D%/describe.c %D%/describe.h \
-	%D%/ending.c %D%/ending.h \
-	%D%/failover.c %D%/failover.h \
-	%D%/gate.c %D%/gate.h \
-	%D%/herd.c %D%/herd.h \
-	%D%/home.c %D%/home.h \
 	%D%/kernel.c %D%/kernel.h \
 	%D%/memory.c %D%/memory.h \
-	%D%/messages.c %D%/messages.h \
 	%D%/mount.c %D%/mount.h %D%/mount_impl.h %D%/mount_setup.c \
 	%D%/mount_flags.c %D%/mount_flags.h \
-	%D%/mountpoint.c %D%/mountpoint.h \
 	%D%/ops.c %D%/ops.h \
-	%D%/past_ops.c %D%/past_ops.h \
-	%D%/program.c %D%/program.h \
-	%D%/refusal.c %D%/refusal.h \
-	%D%/replica.c %D%/replica.h \
-	%D%/report.c %D%/report.h \
-	%D%/secure.c %D%/secure.h \
-	%D%/service.c %D%/service.h \
-	%D%/stale.c %D%/stale.h
+	%D%/past_ops.c %D%/past_ops.h
+include fs/base/local.mk
+include fs/host/local.mk
+include fs/cache/local.mk
+include fs/inode/local.mk
 include fs/core/local.mk
+include fs/request/local.mk
+include fs/modes/local.mk
+include fs/events/local.mk
 include fs/file/local.mk
 include fs/lock/local.mk
-include fs/events/local.mk
-include fs/names/local.mk
 include fs/past/local.mk
+include fs/names/local.mk
+include fs/session/local.mk
+include fs/server/local.mk
 
 zkfs_SOURCES = %D%/main.c
 zkfs_LDFLAGS = $(common_ldflags) $(LTO_LDFLAGS)

@@ -1,9 +1,9 @@
 #ifndef FS_MOUNT_H
 #define FS_MOUNT_H
 
-#include "fs/core/options.h"
 #include "fs/events/notifier.h"
-#include "fs/report.h"
+#include "fs/host/options.h"
+#include "fs/host/report.h"
 
 /*
  * The life of a mount, on one loop:

@@ -9,10 +9,10 @@
 #include <sys/mount.h>
 #include <unistd.h>
 
-#include "fs/core/trace.h"
 #include "fs/events/inject.h"
 #include "fs/events/new_calls.h"
-#include "fs/mountpoint.h"
+#include "fs/host/mountpoint.h"
+#include "fs/request/trace.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 

@@ -4,10 +4,10 @@
 /* What mount.c and mount_setup.c share. */
 
 #include "fs/core/fs.h"
-#include "fs/ending.h"
+#include "fs/host/program.h"
 #include "fs/mount.h"
-#include "fs/program.h"
-#include "fs/secure.h"
+#include "fs/session/ending.h"
+#include "fs/session/secure.h"
 #include "src/io/log_signals.h"
 
 /* The progress of mount_setup.c. */
@@ -16,7 +16,7 @@ enum mount_setup { SETUP_WAITING, SETUP_ASKING, SETUP_DONE };
 enum mount_phase {
 	MOUNT_UNMOUNTED,
 	MOUNT_READY,
-	MOUNT_CLOSING, /* fs/ending.h */
+	MOUNT_CLOSING, /* fs/session/ending.h */
 	MOUNT_ENDED,
 };
 

@@ -1,9 +1,9 @@
 /* The server's side of a mount's start: the root is looked for, and the watch is set. */
 #include <string.h>
 
-#include "fs/chroot.h"
 #include "fs/events/change.h"
 #include "fs/mount_impl.h"
+#include "fs/session/chroot.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

@@ -6,10 +6,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "fs/core/trace.h"
 #include "fs/ops.h"
 #include "fs/past/at.h"
 #include "fs/past/since.h"
+#include "fs/request/trace.h"
 
 static struct fs *fs_of(fuse_req_t fuse)
 {

@@ -2,7 +2,8 @@
 test_description='who includes whom: a folder is a layer, and the pure ones know no clock and no I/O'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 
-# A folder, then the folders whose headers it may include besides its own.
+# A folder, then the folders whose headers it may include besides its own. In fs, a folder stands
+# for all that it may include of fs, too.
 layers='
 src/base
 src/zk		src/base
@@ -30,24 +31,33 @@ replica/data	src/base src/zk replica/quorum replica/zab replica/tree replica/ser
 replica/http	src/base src/tls src/io replica/metrics replica/admin
 replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin replica/sqlite replica/store replica/history replica/peers replica/apache replica/config replica/system replica/data replica/http
 replica/zkfsd	src/base src/zk src/tls src/io src/client replica/tree replica/store replica/history replica/config replica/system replica/data replica/driver
-fs/core		src/base src/zk src/sasl src/client
-fs/events	src/base src/zk src/io src/client fs/core
-fs/file		src/base src/zk fs/core fs/events
-fs/lock		src/base src/zk src/client fs/core fs/file
-fs/past		src/base src/zk src/client fs/core fs/events
-fs/names	src/base src/zk src/io src/client fs/core fs/events fs/file fs/lock fs/past
-fs		src/base src/zk src/tls src/io src/sasl src/client fs/core fs/events fs/file fs/lock fs/past fs/names
+fs/base		src/base src/zk src/client
+fs/host		src/base src/zk src/sasl src/client fs/base
+fs/cache	src/base src/zk src/client fs/base
+fs/inode	src/base src/zk fs/host fs/cache
+fs/core		src/base src/zk src/client fs/inode
+fs/handle	src/base src/zk fs/core
+fs/request	src/base src/zk src/client fs/handle
+fs/modes	src/base src/zk src/client fs/request
+fs/events	src/base src/zk src/io src/client fs/request
+fs/file		src/base src/zk fs/modes fs/events
+fs/lock		src/base src/zk src/client fs/file
+fs/past		src/base src/zk src/client fs/events
+fs/names	src/base src/zk src/io src/client fs/lock fs/past
+fs/session	src/base src/zk src/tls src/io src/sasl src/client fs/names
+fs/server	src/base src/zk src/io fs/host
+fs		src/base src/zk src/tls src/io src/sasl src/client fs/session fs/server
 '
 
 # A library's headers (what they begin with), then the folders that may include them.
 libraries='
-uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/file
+uv.h		src/io src/sasl src/client src/cli replica/peers replica/data replica/http replica/driver fs fs/file fs/session
 microhttpd.h	replica/http
 sqlite3.h	replica/sqlite replica/store
 fuse		fs fs/core
 sasl/		src/sasl
 gssapi/		src/sasl
-openssl/	src/zk src/tls src/cli replica/tree fs/core
+openssl/	src/zk src/tls src/cli replica/tree fs/base
 histedit.h	src/cli
 libdeflate.h	replica/crc replica/tree
 isa-l/		replica/crc
@@ -72,32 +82,46 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 
 # The mount's modules from the bottom up, each folder before its modules.
 fs_parts='
+base/
+	stored_name name attrs value reply protect budget grant
+host/
+	process helper invalidator call operands options signals caller_mounts command_line program
+	configured mountpoint service report
+cache/
+	announced journal znode_fresh znode listing root znode_kind znode_acl znode_proof znode_era
+	znode_limit znode_stale znode_ask znode_shown
+inode/
+	zkfs_dir retry node node_bare predecessor
 core/
-	stored_name name attrs value zkfs_dir announced journal reply process fresh znode_fresh znode
-	retry node own_grants listing root protect identity privacy znode_kind znode_acl znode_proof znode_era
-	znode_limit znode_stale znode_ask znode_shown ahead helper invalidator inval privacy_walk
-	attr_store birth budget call credentials
-	node_bare node_age place node_znode operands options predecessor signals trace
-	grant checks request pause caller_mounts confine znode_live
+	fresh own_grants identity ahead inval node_age place node_znode znode_live
+handle/
+request/
+	credentials trace checks request pause confine
+modes/
+	privacy privacy_walk attr_store birth
 events/
 	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
-	inject_move recall change_raise new_calls reach notifier prefetch turn inject change_one_shot
-	compare_names compare former moves change event_line inject_answer inject_follow readers
+	inject_move recall change_raise new_calls reach notifier prefetch turn inject
+	change_one_shot compare_names compare former moves change event_line inject_answer
+	inject_follow readers
 file/
-	access allowance commit_state draft content admit holder opener policy writer tether ttl view
-	rescue handle due facts doubt commit fence commit_send closer refresh settle outage temporary
-	owner open create pages sync file
+	access allowance commit_state draft content admit holder opener policy writer tether ttl
+	view rescue handle due facts doubt commit fence commit_send closer refresh settle outage
+	temporary owner open create pages sync file
 lock/
-	contender contenders lease lock_lease lock_range scope lock lock_check lock_holders lock_query
+	contender contenders lease lock_lease lock_range scope lock lock_check lock_holders
+	lock_query
 past/
 	ask old latest_ask latest old_answer visit at at_lookup since past
 names/
-	gone attr audience stream dir edit_warn edit link link_guard link_copy namespace skip mv_copy
-	subtree rename_tree rename_kind rename rename_multi statfs virtual xattr
+	gone attr audience stream dir edit_warn edit link link_guard link_copy namespace skip
+	mv_copy subtree rename_tree rename_kind rename rename_multi statfs virtual xattr
+session/
+	chroot ending failover gate herd home refusal secure stale
+server/
+	messages child replica
 ./
-	check command_line messages program child chroot configured describe mountpoint service ending failover gate
-	herd home mount_flags past_ops kernel memory mount_setup refusal report replica secure stale
-	mount main ops
+	check describe mount_flags past_ops kernel memory mount_setup mount main ops
 '
 
 # What is the same function of its arguments on every replica, and nothing else.
@@ -154,12 +178,21 @@ function place_in_server(path) {
 	return index(" " ENVIRON["server_parts"] " ", " " path " ")
 }
 
+function may_include(from, to,	fields, i) {
+	if (has(row(layers, from), to))
+		return 1
+	for (i = split(row(layers, from), fields); i > 1; i--)
+		if (fields[i] ~ /^fs\// && to ~ /^fs\// && may_include(fields[i], to))
+			return 1
+	return 0
+}
+
 function check_own_header(path) {
 	if (path == "config.h")
 		return
 	if (path !~ /\//)
 		breach("\"" path "\" is included without its folder")
-	else if (!has(row(layers, folder), folder_of(path)))
+	else if (!may_include(folder, folder_of(path)))
 		breach(folder " may not include " path)
 	else if (FILENAME != "replica/driver/driver.c" && place_in_driver(path) > place_in_driver(FILENAME))
 		breach(path " is a later part of the driver")
@@ -506,13 +539,13 @@ test_expect_success 'the mount has exactly the listed calls and hooks that lead 
 test_expect_success 'a new call, callback, hook or module is found, and so is a needless entry' - <<\EOT
 	cp -R "$srcdir/fs" fs &&
 	chmod -R u+w fs &&
-	printf '\tznode_get(fs);\n' >>fs/core/node.c &&
+	printf '\tznode_get(fs);\n' >>fs/inode/node.c &&
 	printf '\tcall_later(lock_release, fs);\n' >>fs/file/draft.c &&
 	sed -i 's/^struct fs {$/&\n\tvoid (*on_new)(struct fs *fs);\n\tznode_seen_fn seen;/' fs/core/fs.h &&
-	printf 'static pause_fn hook;\nvoid set_hook(pause_fn new_hook)\n{\n}\n' >>fs/core/retry.c &&
-	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/core/name.c &&
+	printf 'static pause_fn hook;\nvoid set_hook(pause_fn new_hook)\n{\n}\n' >>fs/inode/retry.c &&
+	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/base/name.c &&
 	echo >fs/core/new.c &&
-	sed -i s/root_is_link/gone/ fs/core/znode_fresh.c &&
+	sed -i s/root_is_link/gone/ fs/cache/znode_fresh.c &&
 	sed -i /print_status/d fs/core/fs.h &&
 	! check_tangles fs >changes &&
 	grep '^[<>]' changes | LC_ALL=C sort >actual &&

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='a running mount takes the server of the next release, or of the previous one (fs/child.h)'
+test_description='a running mount takes the server of the next release, or of the previous one (fs/server/child.h)'
 : "${TEST_TIMEOUT:=600}"
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/releases.sh"

@@ -6,8 +6,8 @@
 
 #include <stdlib.h>
 
+#include "fs/base/name.h"
 #include "fs/core/fs.h"
-#include "fs/core/name.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/path.h"

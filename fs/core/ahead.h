@@ -11,7 +11,7 @@ struct node;
 struct znode;
 
 /*
- * Read-ahead. It only fills the cache (fs/core/znode.h), so it changes no answer.
+ * Read-ahead. It only fills the cache (fs/cache/znode.h), so it changes no answer.
  *
  * A walk is a series of directory listings without a long pause. When a program of the walk needs
  * something that is not cached, the mount asks for a window of the znodes that follow it in

@@ -16,7 +16,7 @@ enum { FRESH_PROOF_MS = 200 };
  * Once the call that commits a write has returned, no later call on any mount misses it. The
  * protocol is that of src/zk/read_lease.h, and these modules are the mount's part of it:
  *
- *	fs/gate.h            a request that shows something waits for a lease, or for a sync
+ *	fs/session/gate.h            a request that shows something waits for a lease, or for a sync
  *	fs/events/recall.h   a recall is confirmed when the kernel has dropped what has changed
  *	here                 the kernel's cache ends with the lease, and a change's answer waits
  *

@@ -6,18 +6,18 @@
 #define FUSE_USE_VERSION 312
 #include <fuse_lowlevel.h>
 
+#include "fs/base/budget.h"
+#include "fs/base/incidents.h"
+#include "fs/cache/znode.h"
 #include "fs/core/ahead.h"
-#include "fs/core/budget.h"
-#include "fs/core/confine.h"
 #include "fs/core/fresh.h"
 #include "fs/core/identity.h"
-#include "fs/core/incidents.h"
-#include "fs/core/node.h"
-#include "fs/core/options.h"
 #include "fs/core/own_grants.h"
-#include "fs/core/predecessor.h"
-#include "fs/core/retry.h"
-#include "fs/core/znode.h"
+#include "fs/host/options.h"
+#include "fs/inode/node.h"
+#include "fs/inode/predecessor.h"
+#include "fs/inode/retry.h"
+#include "fs/request/confine.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/client/client.h"
@@ -26,7 +26,7 @@
 /*
  * A mount: a FUSE daemon that shows the znodes of an ensemble as files and
  * directories. All of it runs on one thread, the loop's; the two helpers that may
- * block on the kernel (fs/core/invalidator.h, fs/events/notifier.h) are processes.
+ * block on the kernel (fs/host/invalidator.h, fs/events/notifier.h) are processes.
  *
  *	kernel --- mount.c --- ops.c ---+--- namespace.c attr.c dir.c xattr.c   names
  *	                                +--- file.c commit.c                    values
@@ -53,13 +53,13 @@
  *	RELEASE    commit.c        nothing is left to do
  *
  * Rules that hold everywhere:
- *  1. A FUSE request is answered exactly once, through fs/core/request.h.
+ *  1. A FUSE request is answered exactly once, through fs/request/request.h.
  *  2. No callback of the client and no FUSE handler ever blocks or takes a
  *     lock of our own mount; that is for the invalidator and the notifier.
  *  3. What a server reply or a watch event says is stored (znode.h) before
  *     anybody is told of it: a racing LOOKUP must see the new state.
  *  4. A znode path is the server's full path, the chroot included. Only
- *     fs/core/name.h knows how names are shown.
+ *     fs/base/name.h knows how names are shown.
  *
  * The code has its own word for some usual ones:
  *
@@ -134,25 +134,25 @@ struct fs {
 	struct budget budget;         /* of open files */
 	struct retries retries;       /* of system calls that were ESTALE */
 	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
-	zxid_t former_link_czxid;     /* see fs/core/root.h; or 0 */
+	zxid_t former_link_czxid;     /* see fs/cache/root.h; or 0 */
 	dev_t device;                 /* of the mounted file system; 0: unknown */
 	uint64_t connection_count;    /* how often session_live has become true */
 	bool session_live;            /* a session is established and its connection is up */
 	bool root_is_missing;         /* another client has deleted the chroot */
-	bool root_is_link;            /* it has put a symbolic link there: fs/core/root.h */
+	bool root_is_link;            /* it has put a symbolic link there: fs/cache/root.h */
 	bool is_read_only;            /* by the option ro, or a remount */
-	bool is_stale;                /* there is no server, and reads show old data: fs/stale.h */
-	bool lacks_quorum;            /* it is stale, and changes fail instead of waiting */
-	bool standby_live;            /* it is stale, and a server answers reads */
-	bool is_cut_off;              /* a node reaches no quorum, with or without that option */
+	bool is_stale;     /* there is no server, and reads show old data: fs/session/stale.h */
+	bool lacks_quorum; /* it is stale, and changes fail instead of waiting */
+	bool standby_live; /* it is stale, and a server answers reads */
+	bool is_cut_off;   /* a node reaches no quorum, with or without that option */
 	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
 			    */
-	bool is_stopping;  /* the mount leases no more locks: fs/ending.h */
+	bool is_stopping;  /* the mount leases no more locks: fs/session/ending.h */
 	msec_t stop_ms;    /* since when */
 	bool closing;      /* the mount accepts no more writes or locks */
 	bool warned_of_inheritance; /* of an ACL with masked digests */
-	bool warned_of_skip;       /* of a time or mode that an ACL refuses: fs/core/attr_store.h */
-	bool warned_of_link;       /* that it fails without the option link=copy */
+	bool warned_of_skip; /* of a time or mode that an ACL refuses: fs/modes/attr_store.h */
+	bool warned_of_link; /* that it fails without the option link=copy */
 	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
 	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
 	struct {

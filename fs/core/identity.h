@@ -9,7 +9,7 @@ struct fs_options;
 /*
  * Who the session is in ACLs.
  *
- * The mount's "login" is the identity that private znodes belong to (fs/core/privacy.h): its first
+ * The mount's "login" is the identity that private znodes belong to (fs/modes/privacy.h): its first
  * digest, or else its SASL user. A certificate or a host's principal is no login, because it names
  * one machine, and the other mounts could not read the files.
  */

@@ -7,7 +7,7 @@
 #include <sys/uio.h>
 
 #include "fs/core/fs.h"
-#include "fs/core/invalidator.h"
+#include "fs/host/invalidator.h"
 #include "src/base/assert.h"
 #include "src/base/list.h"
 #include "src/base/log.h"

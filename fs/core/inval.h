@@ -19,7 +19,7 @@ struct node;
  *
  * Invalidating a name waits for the directory's lock, which a caller of this
  * mount may hold until it is answered. So names are queued for a process that does
- * that (fs/core/invalidator.h).
+ * that (fs/host/invalidator.h).
  */
 struct inval *inval_new(struct fs *fs, struct helper *invalidator);
 /* This also dismisses the invalidator. NULL is fine. */

@@ -1,7 +1,7 @@
-/* How nodes age: from recent to idle, and from idle to pruned. See fs/core/node.h. */
+/* How nodes age: from recent to idle, and from idle to pruned. See fs/inode/node.h. */
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/node_impl.h"
+#include "fs/inode/node_impl.h"
 
 static struct node_slot *first_slot(const struct list *slots)
 {

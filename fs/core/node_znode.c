@@ -1,7 +1,7 @@
 /* The node that stands for a znode. */
+#include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "src/zk/path.h"
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/name.h"
 #include "fs/core/fs.h"
-#include "fs/core/name.h"
-#include "fs/core/zkfs_dir.h"
+#include "fs/inode/zkfs_dir.h"
 #include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"

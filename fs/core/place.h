@@ -1,7 +1,7 @@
 #ifndef FS_PLACE_H
 #define FS_PLACE_H
 
-#include "fs/core/node.h"
+#include "fs/inode/node.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 

@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
+#include "fs/base/reply.h"
 #include "fs/core/fs.h"
-#include "fs/core/reply.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
 #include "src/zk/code.h"

@@ -1,7 +1,7 @@
 #ifndef FS_ZNODE_LIVE_H
 #define FS_ZNODE_LIVE_H
 
-#include "fs/core/znode.h"
+#include "fs/cache/znode.h"
 
 /*
  * znode_get for a caller that takes the answer as proof that the session is alive. While a stale

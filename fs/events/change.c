@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/name.h"
+#include "fs/cache/listing.h"
+#include "fs/cache/root.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/listing.h"
-#include "fs/core/name.h"
-#include "fs/core/root.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"

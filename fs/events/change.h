@@ -13,7 +13,7 @@ struct znode;
 
 /*
  * Changes that others make. A watch event is taken in three steps: the cache
- * forgets what is no longer true (fs/core/znode.h), the kernel is told to forget it
+ * forgets what is no longer true (fs/cache/znode.h), the kernel is told to forget it
  * too (fs/core/inval.h), and the inotify event that a local change would have raised
  * is raised by repeating the change on the mount (fs/events/inject.h).
  *
@@ -26,7 +26,7 @@ struct znode;
  *
  * All this is so with a recursive watch. With one-shot watches on what the
  * kernel holds, an event makes the mount ask the server again, and the answer is
- * compared with what has been told (fs/core/announced.h). A difference that is found
+ * compared with what has been told (fs/cache/announced.h). A difference that is found
  * while an own write of the path is in flight is looked at again when that ends.
  */
 struct change *change_new(struct fs *fs);

@@ -1,8 +1,8 @@
 #ifndef FS_CHANGE_IMPL_H
 #define FS_CHANGE_IMPL_H
 
-#include "fs/core/node.h"
 #include "fs/events/change.h"
+#include "fs/inode/node.h"
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/zk/record.h"
@@ -105,7 +105,7 @@ void change_one_shot_own(struct fs *fs, enum zk_event_type kind, struct bytes pa
 /* Compare path, and its name, anew, as if events had come. */
 void change_one_shot_look_again(struct fs *fs, struct bytes path);
 
-/* An answer has shown whether the root is a symbolic link (fs/core/root.h). */
+/* An answer has shown whether the root is a symbolic link (fs/cache/root.h). */
 void change_raise_root_type(struct fs *fs, bool is_link);
 
 #endif

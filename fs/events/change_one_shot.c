@@ -1,10 +1,10 @@
 /* One-shot watches, for watch=nodes and for servers without recursive ones. */
 #include <stdlib.h>
 
-#include "fs/core/announced.h"
+#include "fs/base/name.h"
+#include "fs/cache/announced.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/name.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/inject.h"
 #include "src/zk/code.h"

@@ -1,10 +1,10 @@
 /* What a change means for the kernel. */
 #include <stdlib.h>
 
+#include "fs/base/name.h"
+#include "fs/cache/root.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/name.h"
-#include "fs/core/root.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"

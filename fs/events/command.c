@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/name.h"
 #include "fs/core/fs.h"
-#include "fs/core/name.h"
 #include "fs/core/place.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"

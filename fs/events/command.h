@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "fs/core/attrs.h"
+#include "fs/base/attrs.h"
 #include "src/base/bytes.h"
 #include "src/base/heap.h"
 #include "src/base/list.h"

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
 #include "fs/events/change_impl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

@@ -2,9 +2,9 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/request.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/inject.h"
+#include "fs/request/request.h"
 #include "src/zk/code.h"
 #include "src/zk/rename_marker.h"
 

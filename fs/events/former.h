@@ -43,7 +43,7 @@ void former_answered(struct fs *fs, struct znode *znode);
  * name in it. So that request waits for the invalidator, though for at most FORMER_WAIT_MS, because
  * its caller may hold the lock too.
  *
- * True: the request has to pause (fs/core/pause.h), and to ask again.
+ * True: the request has to pause (fs/request/pause.h), and to ask again.
  */
 enum { FORMER_WAIT_MS = 200 };
 bool former_holds_back(const struct request *request, struct node *dir);

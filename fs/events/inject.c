@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/name.h"
+#include "fs/cache/znode.h"
 #include "fs/core/inval.h"
-#include "fs/core/name.h"
 #include "fs/core/place.h"
-#include "fs/core/znode.h"
 #include "fs/events/change.h"
 #include "fs/events/inject_impl.h"
 #include "fs/events/overflow.h"

@@ -4,8 +4,8 @@
 #include <sys/types.h>
 
 #include "fs/core/fs.h"
-#include "fs/core/request.h"
 #include "fs/events/notifier.h"
+#include "fs/request/request.h"
 #include "src/zk/opcode.h"
 
 /*

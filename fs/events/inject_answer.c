@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
+#include "fs/cache/znode.h"
 #include "fs/core/place.h"
-#include "fs/core/znode.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
 #include "src/zk/path.h"

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"

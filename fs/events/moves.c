@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
+#include "fs/base/name.h"
 #include "fs/core/fs.h"
-#include "fs/core/name.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"

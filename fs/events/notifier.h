@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <stdint.h>
 
-#include "fs/core/helper.h"
+#include "fs/host/helper.h"
 
 /*
  * The notifier: a helper that does system calls on the mount, so that the kernel

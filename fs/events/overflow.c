@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/announced.h"
+#include "fs/cache/announced.h"
 #include "fs/core/fs.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

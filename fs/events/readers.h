@@ -1,7 +1,7 @@
 #ifndef FS_READERS_H
 #define FS_READERS_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /* The reads and the poll(2) that wait at one open file of .zkfs. Reads are answered in order. */
 struct reading {

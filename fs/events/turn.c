@@ -1,6 +1,6 @@
 #include "fs/events/turn.h"
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 #include "src/io/loop.h"
 
 static bool renames_are_unanswered(const struct fs *fs)

@@ -3,10 +3,10 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/protect.h"
-#include "fs/core/reply.h"
-#include "fs/core/request.h"
+#include "fs/base/protect.h"
+#include "fs/base/reply.h"
 #include "fs/file/handle.h"
+#include "fs/request/request.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

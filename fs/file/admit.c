@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "fs/file/access.h"
 #include "fs/file/allowance.h"
 #include "fs/file/handle.h"

@@ -1,15 +1,15 @@
 #ifndef FS_ADMIT_H
 #define FS_ADMIT_H
 
-#include "fs/core/request.h"
 #include "fs/file/file.h"
+#include "fs/request/request.h"
 
 /*
  * Shells ignore what close(2) returns, so an edit fails at once if the server would refuse its
  * commit. The mount asks only when it has a reason to doubt:
  *
  *	EACCES   the ACL may have changed                                    access.h
- *	ESTALE   the commit compares, and the cached version is outdated     fs/core/znode.h
+ *	ESTALE   the commit compares, and the cached version is outdated     fs/cache/znode.h
  *	EDQUOT   a hard quota seems to be exceeded, or can't be read         allowance.h, a dry run
  *	ENOSPC   the leader is short of memory                               allowance.h, a dry run
  *

@@ -4,10 +4,10 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "fs/core/call.h"
-#include "fs/core/signals.h"
 #include "fs/file/commit.h"
 #include "fs/file/facts.h"
+#include "fs/host/call.h"
+#include "fs/host/signals.h"
 
 struct closer {
 	struct handle *handle;

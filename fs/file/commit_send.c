@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/protect.h"
-#include "fs/core/reply.h"
+#include "fs/base/protect.h"
+#include "fs/base/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"

@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "fs/core/znode.h"
+#include "fs/cache/znode.h"
 #include "fs/file/draft.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"

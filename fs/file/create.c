@@ -8,8 +8,8 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
@@ -396,7 +396,7 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	opening->path = bytes_dup(path);
 	if (mode)
 		opening->mode = *mode;
-	/* A znode of that name would be shown escaped (fs/core/name.h). */
+	/* A znode of that name would be shown escaped (fs/base/name.h). */
 	opening->is_data = strcmp(shown_name, ".data") == 0;
 	opening->is_mknod = !fi;
 	birth_move(birth, &opening->birth);

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "src/base/mem.h"
 #include "src/zk/changed.h"
 #include "src/zk/code.h"

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
 #include "fs/file/handle.h"
+#include "fs/modes/attr_store.h"
 #include "src/base/mem.h"
 
 struct storing {

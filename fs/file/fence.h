@@ -5,7 +5,7 @@
 
 /*
  * Fences: the locks on which the commit of a handle depends, and which its transaction checks
- * (fs/core/checks.h). They are the handle's own lock, shared or not, and the grants under which its
+ * (fs/request/checks.h). They are the handle's own lock, shared or not, and the grants under which its
  * draft was edited. A grant stops counting once the server has confirmed its release. One that is
  * lost fails the draft, even after the lock's descriptor has been closed.
  *

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/base/reply.h"
 #include "fs/core/inval.h"
-#include "fs/core/reply.h"
 #include "fs/core/znode_live.h"
 #include "fs/events/inject.h"
 #include "fs/file/admit.h"

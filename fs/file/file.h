@@ -4,7 +4,7 @@
 #include <stdint.h>
 
 #include "fs/core/fs.h"
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 struct birth;
 struct handle;

@@ -5,9 +5,6 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "fs/core/birth.h"
-#include "fs/core/checks.h"
-#include "fs/core/credentials.h"
 #include "fs/core/fs.h"
 #include "fs/file/admit.h"
 #include "fs/file/commit_state.h"
@@ -18,6 +15,9 @@
 #include "fs/file/rescue.h"
 #include "fs/file/view.h"
 #include "fs/file/writer.h"
+#include "fs/modes/birth.h"
+#include "fs/request/checks.h"
+#include "fs/request/credentials.h"
 #include "src/base/buf.h"
 #include "src/base/heap.h"
 #include "src/base/list.h"
@@ -34,7 +34,7 @@
  *  3. One handle of a file commits at a time: two appends of this mount needn't
  *     compete for the version.
  *  4. What is uncommitted is bounded by jute.maxbuffer for a handle, and by
- *     fs/core/budget.h for all together: a write beyond it is ENOMEM.
+ *     fs/base/budget.h for all together: a write beyond it is ENOMEM.
  */
 enum {
 	/* Files kept for an unreported error alone; beyond that, the oldest is forgotten. */

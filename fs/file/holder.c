@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/signals.h"
+#include "fs/host/signals.h"
 #include "src/base/mount_table.h"
 
 /* The lines that are needed come first: pos, flags, mnt_id, and since Linux 5.14 ino. */

@@ -3,7 +3,8 @@ fs_libfs_a_SOURCES += \
 	%D%/admit.c %D%/admit.h \
 	%D%/allowance.c %D%/allowance.h \
 	%D%/closer.c %D%/closer.h \
-	%D%/commit.c %D%/commit.h %D%/commit_impl.h \
+	%D%/commit.c %D%/commit.h \
+	%D%/commit_impl.h \
 	%D%/commit_send.c \
 	%D%/commit_state.c %D%/commit_state.h \
 	%D%/content.c %D%/content.h \
@@ -16,7 +17,8 @@ fs_libfs_a_SOURCES += \
 	%D%/file.c %D%/file.h \
 	%D%/handle.c %D%/handle.h \
 	%D%/holder.c %D%/holder.h \
-	%D%/open.c %D%/open_impl.h \
+	%D%/open.c \
+	%D%/open_impl.h \
 	%D%/opener.c %D%/opener.h \
 	%D%/outage.c %D%/outage.h \
 	%D%/owner.c %D%/owner.h \

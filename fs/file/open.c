@@ -10,7 +10,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/call.h"
 #include "fs/core/inval.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
@@ -21,6 +20,7 @@
 #include "fs/file/owner.h"
 #include "fs/file/settle.h"
 #include "fs/file/ttl.h"
+#include "fs/host/call.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -257,7 +257,7 @@ static bool creates_after_all(struct opening *opening, int error)
 	return true;
 }
 
-/* The kernel looks the name up anew, and creates the file if it is to (fs/core/retry.h). */
+/* The kernel looks the name up anew, and creates the file if it is to (fs/inode/retry.h). */
 void opening_ask_for_retry(struct opening *opening)
 {
 	struct fs *fs = opening->fs;

@@ -3,7 +3,7 @@
 
 #include <sys/types.h>
 
-#include "fs/core/process.h"
+#include "fs/host/process.h"
 
 /*
  * The opener of a handle is the process (thread group) whose open(2) has made it. Descriptors are

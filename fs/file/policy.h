@@ -54,7 +54,7 @@ enum policy_fact {
 	LOST = 1 << 13,   /* it has lost a lock or its session, and its draft with that */
 
 	/* What the handle remembers of earlier events: */
-	NEEDS_FSYNC = 1 << 14, /* the stopping mount trusts no close: fs/ending.h */
+	NEEDS_FSYNC = 1 << 14, /* the stopping mount trusts no close: fs/session/ending.h */
 	CUT_SHORT = 1 << 15,   /* an author was killed */
 	SUSPECT =
 		1 << 16, /* a process that was to write more may have been killed, or has failed */

@@ -1,12 +1,12 @@
 #include "fs/file/sync.h"
 
+#include "fs/base/reply.h"
 #include "fs/core/inval.h"
-#include "fs/core/pause.h"
-#include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/access.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
+#include "fs/request/pause.h"
 #include "src/zk/code.h"
 #include "src/zk/recall.h"
 

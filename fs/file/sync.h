@@ -1,7 +1,7 @@
 #ifndef FS_SYNC_H
 #define FS_SYNC_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * sync DIR: afterwards, the mount shows every change that was answered to anybody before.

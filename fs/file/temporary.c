@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/attr_store.h"
 #include "fs/core/inval.h"
 #include "fs/file/due.h"
 #include "fs/file/settle.h"
+#include "fs/modes/attr_store.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "fs/file/settle.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

@@ -3,7 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "fs/file/handle.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

@@ -1,7 +1,7 @@
 #include "fs/file/view.h"
 
-#include "fs/core/node.h"
 #include "fs/file/handle.h"
+#include "fs/inode/node.h"
 
 static bool is_draft(const struct handle *handle)
 {

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "fs/core/process.h"
+#include "fs/host/process.h"
 
 static void trace_line(struct writer *writer, pid_t opener, pid_t thread)
 {

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
 #include "fs/core/fs.h"
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
 #include "fs/file/file.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"

@@ -1,8 +1,8 @@
 #ifndef FS_CONTENDER_IMPL_H
 #define FS_CONTENDER_IMPL_H
 
+#include "fs/base/grant.h"
 #include "fs/core/fs.h"
-#include "fs/core/grant.h"
 #include "fs/lock/contender.h"
 #include "src/client/client.h"
 

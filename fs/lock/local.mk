@@ -1,5 +1,6 @@
 fs_libfs_a_SOURCES += \
-	%D%/contender.c %D%/contender.h %D%/contender_impl.h \
+	%D%/contender.c %D%/contender.h \
+	%D%/contender_impl.h \
 	%D%/contenders.c \
 	%D%/lease.c %D%/lease.h \
 	%D%/lock.c %D%/lock.h \

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/base/reply.h"
 #include "fs/core/inval.h"
-#include "fs/core/reply.h"
 #include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/fence.h"

@@ -2,8 +2,8 @@
 #define FS_LOCK_H
 
 #include "fs/core/fs.h"
-#include "fs/core/request.h"
 #include "fs/lock/lock_range.h"
+#include "fs/request/request.h"
 
 /*
  * Locks: flock(2), and fcntl(2) locks (fs/lock/lock_range.h), hold cluster-wide. Each is a
@@ -21,10 +21,10 @@
  *  4. A lock ends with the close of its descriptor, and with its process. It is lost when the
  *     session expires or another client deletes its znode. Its handle then loses all its locks,
  *     and gives EIO. So does every change in the scope of an exclusive lock (fs/lock/scope.h).
- *     Until the mount hears of the loss, the server refuses them (fs/core/checks.h).
+ *     Until the mount hears of the loss, the server refuses them (fs/request/checks.h).
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
  *  6. A lock is leased once its holder has asked how long it is certainly held. The mount keeps
- *     that promise: it doesn't remove the file, and doesn't close the session (fs/ending.h).
+ *     that promise: it doesn't remove the file, and doesn't close the session (fs/session/ending.h).
  */
 struct lock_owner {
 	bool is_flock;

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
 #include "fs/file/settle.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/mem.h"

@@ -2,7 +2,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"

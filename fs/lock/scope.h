@@ -4,7 +4,7 @@
 #include "fs/lock/lock.h"
 
 /*
- * The scope of an exclusive lock: the processes whose changes depend on it (fs/core/grant.h). A
+ * The scope of an exclusive lock: the processes whose changes depend on it (fs/base/grant.h). A
  * process is in it while the lock's descriptor is open in it or in a living ancestor.
  *
  *	holder   the process that took the lock, and those of its ancestors that had the descriptor

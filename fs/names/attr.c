@@ -5,15 +5,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/core/attr_store.h"
-#include "fs/core/call.h"
-#include "fs/core/credentials.h"
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/due.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
+#include "fs/host/call.h"
+#include "fs/modes/attr_store.h"
 #include "fs/names/gone.h"
+#include "fs/request/credentials.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"

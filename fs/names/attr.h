@@ -1,12 +1,12 @@
 #ifndef FS_ATTR_H
 #define FS_ATTR_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * Attributes of files. A new size is a truncation (fs/file/file.h). An mtime of "now", which is
  * what touch(1) sets, is a setData of the same value. Modes, owners and explicit mtimes are stored
- * (fs/core/attrs.h). While no server answers, the root shows the times that were known last.
+ * (fs/base/attrs.h). While no server answers, the root shows the times that were known last.
  */
 void attr_get(struct request *request, struct node *node);
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,

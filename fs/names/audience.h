@@ -1,7 +1,7 @@
 #ifndef FS_AUDIENCE_H
 #define FS_AUDIENCE_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * The filter between the events and one reader of .zkfs/events. A line names a path, so the reader

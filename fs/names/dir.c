@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/names/gone.h"
 #include "fs/names/stream.h"
 #include "src/base/assert.h"

@@ -1,7 +1,7 @@
 #ifndef FS_DIR_H
 #define FS_DIR_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * Directory streams. A stream is a snapshot of the names, taken by opendir, and

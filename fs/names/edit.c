@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/protect.h"
-#include "fs/core/reply.h"
+#include "fs/base/protect.h"
+#include "fs/base/reply.h"
 #include "fs/file/access.h"
 #include "fs/file/ttl.h"
 #include "fs/names/edit_warn.h"

@@ -1,8 +1,8 @@
 #ifndef FS_EDIT_H
 #define FS_EDIT_H
 
-#include "fs/core/birth.h"
-#include "fs/core/request.h"
+#include "fs/modes/birth.h"
+#include "fs/request/request.h"
 
 /*
  * Edits. Few programs write a file in place. The others replace it, and copy its mode and owner,
@@ -15,7 +15,7 @@
  *	sed -i.b, mv -b  renames f away, and a new file to f    rename.c, from the predecessor
  *
  * Only the process that has removed or renamed a file finds it as a predecessor
- * (fs/core/predecessor.h), so `rm f; echo x >f` creates an unrelated file.
+ * (fs/inode/predecessor.h), so `rm f; echo x >f` creates an unrelated file.
  *
  * A predecessor expires after seconds. But emacs can ask its user for an encoding after it has
  * renamed f to f~, so the first new file after such a backup may come up to a day later.

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/call.h"
-#include "fs/core/pause.h"
+#include "fs/host/call.h"
+#include "fs/request/pause.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 

@@ -1,7 +1,7 @@
 #ifndef FS_GONE_H
 #define FS_GONE_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * Requests for an inode whose znode was removed, replaced or given another type. A caller reaches
@@ -12,8 +12,8 @@
  *  - By a descriptor or a working directory. ESTALE would reach the program, so the answer is that
  *    of a local disk: the last attributes for a stat, and ENOENT for anything else.
  *
- * A thread holds the inode if it returns to it after ESTALE (fs/core/retry.h). A call that the
- * kernel does not repeat (fs/core/call.h) is treated alike at its first try.
+ * A thread holds the inode if it returns to it after ESTALE (fs/inode/retry.h). A call that the
+ * kernel does not repeat (fs/host/call.h) is treated alike at its first try.
  */
 
 void gone_getattr(struct request *request, struct node *node);

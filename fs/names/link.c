@@ -2,7 +2,7 @@
 
 #include <errno.h>
 
-#include "fs/core/confine.h"
+#include "fs/request/confine.h"
 #include "src/zk/path.h"
 
 /* A detached node keeps its path, but its name in the kernel moves along with its directory. */

@@ -1,7 +1,7 @@
 #ifndef FS_LINK_COPY_H
 #define FS_LINK_COPY_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * link(2) with the option link=copy. A znode has one name, so the new name gets a copy:

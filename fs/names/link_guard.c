@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fs/core/protect.h"
+#include "fs/base/protect.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 

@@ -10,8 +10,11 @@ fs_libfs_a_SOURCES += \
 	%D%/link_guard.c %D%/link_guard.h \
 	%D%/mv_copy.c %D%/mv_copy.h \
 	%D%/namespace.c %D%/namespace.h \
-	%D%/rename.c %D%/rename_impl.h %D%/rename_multi.c \
-	%D%/rename_kind.c %D%/rename_tree.c \
+	%D%/rename.c \
+	%D%/rename_impl.h \
+	%D%/rename_kind.c \
+	%D%/rename_multi.c \
+	%D%/rename_tree.c \
 	%D%/skip.c %D%/skip.h \
 	%D%/statfs.c %D%/statfs.h \
 	%D%/stream.c %D%/stream.h \

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/birth.h"
-#include "fs/core/name.h"
-#include "fs/core/privacy.h"
-#include "fs/core/protect.h"
-#include "fs/core/reply.h"
+#include "fs/base/name.h"
+#include "fs/base/protect.h"
+#include "fs/base/reply.h"
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
+#include "fs/modes/birth.h"
+#include "fs/modes/privacy.h"
 #include "fs/names/skip.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

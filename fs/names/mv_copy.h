@@ -1,7 +1,7 @@
 #ifndef FS_MV_COPY_H
 #define FS_MV_COPY_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * If rename(2) fails with EXDEV, mv(1) copies the source and removes it. The copies are ordinary

@@ -1,7 +1,7 @@
 #ifndef FS_NAMESPACE_H
 #define FS_NAMESPACE_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * Names: looking up, making, removing and renaming. Each function takes over a

@@ -6,7 +6,7 @@
  *	absent        create target with the value and the ACL, delete source
  *	a file        set target to the value, delete source
  *	a file with   delete target, create it with the value and the ACL, delete source:
- *	more readers  a multi can't hold a setACL (fs/core/protect.h)
+ *	more readers  a multi can't hold a setACL (fs/base/protect.h)
  *	a file with   the same, with the target's permissions and the source's attributes
  *	another mode
  *	or owner
@@ -15,7 +15,7 @@
  *
  * An edit (fs/names/edit.h) keeps the target's ACL, unless the new file's mode is more private. Any
  * other rename keeps it if it has no more readers than the source's. Both compare the base of the
- * ACLs (fs/core/privacy.h). rename_kind.c chooses the lifetime of the target.
+ * ACLs (fs/modes/privacy.h). rename_kind.c chooses the lifetime of the target.
  *
  * Before the source is deleted, a rename marker is created and deleted where the target can have
  * one (src/zk/rename_marker.h).
@@ -40,14 +40,14 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "fs/base/name.h"
+#include "fs/base/protect.h"
+#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
-#include "fs/core/listing.h"
-#include "fs/core/name.h"
 #include "fs/core/place.h"
-#include "fs/core/privacy.h"
-#include "fs/core/protect.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
+#include "fs/modes/privacy.h"
 #include "fs/names/edit.h"
 #include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"

@@ -1,8 +1,8 @@
 #ifndef FS_RENAME_IMPL_H
 #define FS_RENAME_IMPL_H
 
-#include "fs/core/request.h"
 #include "fs/names/skip.h"
+#include "fs/request/request.h"
 #include "src/zk/opcode.h"
 
 /* What rename.c, which decides how a file is renamed, shares with rename_multi.c. */

@@ -4,15 +4,15 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/attr_store.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
+#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
-#include "fs/core/listing.h"
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
+#include "fs/modes/attr_store.h"
 #include "fs/names/edit.h"
 #include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"

@@ -16,15 +16,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
+#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
-#include "fs/core/listing.h"
-#include "fs/core/name.h"
-#include "fs/core/privacy.h"
-#include "fs/core/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
+#include "fs/modes/privacy.h"
 #include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"
 #include "fs/names/skip.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "fs/core/name.h"
-#include "fs/core/reply.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"

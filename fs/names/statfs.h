@@ -1,7 +1,7 @@
 #ifndef FS_STATFS_H
 #define FS_STATFS_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * df(1). Within a quota: its limits, and what is used of them. Else the number

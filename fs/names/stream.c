@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/core/place.h"
-#include "fs/core/zkfs_dir.h"
 #include "fs/file/file.h"
+#include "fs/inode/zkfs_dir.h"
 #include "fs/past/at.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"

@@ -1,7 +1,7 @@
 #ifndef FS_SUBTREE_H
 #define FS_SUBTREE_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * A subtree: a znode with all that is below it, read to be made anew elsewhere

@@ -5,11 +5,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "fs/core/zkfs_dir.h"
 #include "fs/events/change.h"
 #include "fs/events/event_line.h"
 #include "fs/events/inject.h"
 #include "fs/events/readers.h"
+#include "fs/inode/zkfs_dir.h"
 #include "fs/lock/lock.h"
 #include "fs/names/audience.h"
 #include "fs/past/since.h"

@@ -1,10 +1,10 @@
 #ifndef FS_VIRTUAL_H
 #define FS_VIRTUAL_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
- * The files of .zkfs/, which have no znode. fs/core/zkfs_dir.h has their table.
+ * The files of .zkfs/, which have no znode. fs/inode/zkfs_dir.h has their table.
  *
  * status has one "key value" a line, as things were at the first read:
  *
@@ -31,7 +31,7 @@
  * root, from open on: "ZXID CREATED|CHANGED|DELETED PATH". The zxid is in hex,
  * and "-" where the server doesn't tell it (before 3.9); the path is the
  * znode's, relative to the mount. Each reader has a queue of at most
- * VIRTUAL_QUEUE_SIZE_MAX bytes, within fs/core/budget.h; one that reads too slowly
+ * VIRTUAL_QUEUE_SIZE_MAX bytes, within fs/base/budget.h; one that reads too slowly
  * finds "- LOST COUNT" in the place of missing lines. A read waits for a line
  * (O_NONBLOCK: EAGAIN), and poll works.
  *

@@ -8,17 +8,17 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/core/credentials.h"
-#include "fs/core/name.h"
+#include "fs/base/name.h"
+#include "fs/base/reply.h"
+#include "fs/cache/root.h"
 #include "fs/core/place.h"
-#include "fs/core/reply.h"
-#include "fs/core/root.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
+#include "fs/request/credentials.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/base/mount_table.h"

@@ -1,7 +1,7 @@
 #ifndef FS_XATTR_H
 #define FS_XATTR_H
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 
 /*
  * Extended attributes: user.zk.NAME is what ZooKeeper knows of a znode. They are
@@ -10,7 +10,7 @@
  * without children becomes a directory. The names that the kernel and tools ask
  * for by themselves are answered without asking the server.
  *
- * user.zk.journal is a ticket: the current position of fs/core/journal.h, a dot, and its proof.
+ * user.zk.journal is a ticket: the current position of fs/cache/journal.h, a dot, and its proof.
  * user.zk.journal.TICKET[.POSITION] of the same directory has a line for each entry at or below
  * which something may have changed since the later of the two positions, or fails with EOVERFLOW.
  * zkrun relies on both, also that of another release.

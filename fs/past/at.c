@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/core/confine.h"
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/past/visit.h"
+#include "fs/request/confine.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 

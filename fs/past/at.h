@@ -1,8 +1,8 @@
 #ifndef FS_AT_H
 #define FS_AT_H
 
-#include "fs/core/request.h"
 #include "fs/past/old.h"
+#include "fs/request/request.h"
 
 /*
  * The requests for .zkfs/at, .zkfs/stale and what is in them, and for the names in .zkfs/since.

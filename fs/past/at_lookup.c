@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
 #include "fs/past/latest.h"

@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/reply.h"
+#include "fs/base/reply.h"
 #include "fs/past/old.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

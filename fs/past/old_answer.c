@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/past/ask.h"
 #include "fs/past/latest.h"

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "fs/core/credentials.h"
-#include "fs/core/zkfs_dir.h"
 #include "fs/events/event_line.h"
 #include "fs/events/readers.h"
+#include "fs/inode/zkfs_dir.h"
 #include "fs/past/ask.h"
+#include "fs/request/credentials.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"

@@ -1,8 +1,8 @@
 #ifndef FS_SINCE_H
 #define FS_SINCE_H
 
-#include "fs/core/request.h"
 #include "fs/past/old.h"
+#include "fs/request/request.h"
 
 /*
  * .zkfs/since/WHEN: the lines of .zkfs/events, from the past on. Each has its zxid.

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "fs/core/credentials.h"
+#include "fs/request/credentials.h"
 #include "src/base/mem.h"
 
 struct visit {

@@ -1,8 +1,8 @@
 #ifndef FS_VISIT_H
 #define FS_VISIT_H
 
-#include "fs/core/request.h"
 #include "fs/past/old.h"
+#include "fs/request/request.h"
 
 /*
  * A request for an old node. The kernel enforces the modes of that time. A visit also enforces the

@@ -23,7 +23,7 @@
  * the znode that it belongs to. After any client's write the stamp no longer matches, and the
  * znode's own mtime is shown.
  *
- * A private mode narrows the ACL (fs/core/privacy.h). The field private=WORLD.ADDED.AVERSION says
+ * A private mode narrows the ACL (fs/modes/privacy.h). The field private=WORLD.ADDED.AVERSION says
  * how to undo that: the permissions that world:anyone had, and whether the first entry was added.
  * It holds only at that aversion, so an ACL that somebody has set since is never widened.
  *

@@ -9,7 +9,7 @@
  * change it. The fingerprint of a missing file is 0.
  *
  * The hash of each file is kept, and a file is examined again only if the mount's journal
- * (fs/core/journal.h) names it. The whole tree is walked
+ * (fs/cache/journal.h) names it. The whole tree is walked
  *
  *  - on another mount or session, and without a quorum;
  *  - if the mount has no journal, or has dropped the part that is needed;

@@ -86,7 +86,7 @@ static void ask_for_signals(struct job *job, struct job_orders *orders)
 }
 
 /*
- * The mount takes the files that are begun from now on for deliberate last writes (fs/ending.h), so
+ * The mount takes the files that are begun from now on for deliberate last writes (fs/session/ending.h), so
  * even the remaining processes of a command that has exited get SIGTERM as soon as the front has
  * answered. Whoever stops the mount may have sent it already.
  */

@@ -1,4 +1,4 @@
-#include "fs/core/attrs.h"
+#include "fs/base/attrs.h"
 
 #include <string.h>
 

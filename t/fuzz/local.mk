@@ -41,7 +41,7 @@ t_fuzz_libdriver_a_SOURCES = %D%/driver.c %D%/fuzz.h
 %D%/%: LDADD = t/fuzz/libdriver.a t/unit/lib/libshared.a src/cli/libcli.a $(zkfsd_LDADD) $(EDIT_LIBS)
 
 scratch_server = %D%/scratch-server.c %D%/scratch-server.h
-t_fuzz_fuzz_attrs_SOURCES = %D%/fuzz-attrs.c fs/core/attrs.c
+t_fuzz_fuzz_attrs_SOURCES = %D%/fuzz-attrs.c fs/base/attrs.c
 t_fuzz_fuzz_takeover_SOURCES = %D%/fuzz-takeover.c $(scratch_server)
 t_fuzz_fuzz_backup_SOURCES = %D%/fuzz-backup.c $(scratch_server)
 t_fuzz_make_corpus_SOURCES = %D%/make-corpus.c %D%/corpus-folders.c %D%/corpus-folders.h \

@@ -93,7 +93,7 @@ connections () {
 }
 
 # Each mount has returned to its own server, and has one connection. The file "before" lists them.
-# In the middle of a move, the only connection is that of the scout (fs/home.c).
+# In the middle of a move, the only connection is that of the scout (fs/session/home.c).
 mounts_are_home () {
 	each_node 'mount_says $node server | grep ^127.0.0.1: && mount_says $node state | grep -x CONNECTED' &&
 	connections >before && ! grep -v ' 127\.0\.0\.1:' before &&

@@ -18,7 +18,7 @@ from pathlib import Path
 
 SOURCE = Path(os.environ["srcdir"])
 BUILD = Path(os.environ["builddir"])
-MOUNT_OPTIONS = "fs/core/options.c"
+MOUNT_OPTIONS = "fs/host/options.c"
 differences = []
 
 
@@ -83,7 +83,7 @@ def script_options(name):
 
 def check_options():
     programs = {
-        "zkfs.8": (BUILD / "zkfs", getopt_options("fs/command_line.c", "long_options")),
+        "zkfs.8": (BUILD / "zkfs", getopt_options("fs/host/command_line.c", "long_options")),
         "zkfsd.8": (BUILD / "zkfsd",
                     getopt_options("replica/zkfsd/command_line.c", "known_options")
                     - {"--s", "--st"}),

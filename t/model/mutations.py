@@ -11,13 +11,13 @@ class Mutation(NamedTuple):
 
 MUTATIONS = {
     "cache-keeps-old-value": Mutation(
-        1, "fs/core/znode.c", "znode->value->mzxid == stat->mzxid", "true"),
+        1, "fs/cache/znode.c", "znode->value->mzxid == stat->mzxid", "true"),
     "cache-keeps-old-acl": Mutation(
-        1, "fs/core/znode.c", "znode_acl_check(znode);", ""),
+        1, "fs/cache/znode.c", "znode_acl_check(znode);", ""),
     "listing-denies-its-names": Mutation(
-        1, "fs/core/listing.c", "!listing || has(listing, path) ||", "!listing ||"),
+        1, "fs/cache/listing.c", "!listing || has(listing, path) ||", "!listing ||"),
     "setgid-is-not-inherited": Mutation(
-        6, "fs/core/birth.c", "passes_group_on ? of_dir.gid : caller->group", "caller->group"),
+        6, "fs/modes/birth.c", "passes_group_on ? of_dir.gid : caller->group", "caller->group"),
 
     "no-event-for-create": Mutation(
         2, "fs/events/change_raise.c", "inject_created(fs, parent, path);\n\telse", ";\n\telse"),
@@ -32,7 +32,7 @@ MUTATIONS = {
     "refusal-is-taken-for-no-change": Mutation(
         4, "fs/events/compare.c", "begin_walk(compare);\n\t\treturn;", ""),
     "proof-keeps-changed-acl": Mutation(
-        4, "fs/core/znode_proof.c", "znode_outdate(fs, &changed);", ";"),
+        4, "fs/cache/znode_proof.c", "znode_outdate(fs, &changed);", ";"),
 
     "commit-does-not-compare": Mutation(
         1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),
@@ -57,7 +57,7 @@ MUTATIONS = {
     "broken-lock-goes-unnoticed": Mutation(
         2, "fs/lock/contenders.c", "contender_take_deletion(holder);", ";"),
     "commit-without-fence": Mutation(
-        2, "fs/core/checks.c", "bytes_of_text(chosen.paths[i]), -1", 'bytes_of_text("/"), -1'),
+        2, "fs/request/checks.c", "bytes_of_text(chosen.paths[i]), -1", 'bytes_of_text("/"), -1'),
 
     "mv-keeps-mode-of-target": Mutation(
         1, "fs/names/rename.c", "!attrs_differences(&source, &target)", "true"),
@@ -68,11 +68,11 @@ MUTATIONS = {
         1, "fs/names/attr.c", "FUSE_SET_ATTR_GID ? ATTRS_GID : 0u", "0u"),
 
     "defaults-are-stored": Mutation(
-        2, "fs/core/attrs.c", "!stored->has && !needs_entry(&shown, change)", "false"),
+        2, "fs/base/attrs.c", "!stored->has && !needs_entry(&shown, change)", "false"),
     "chmod-of-directory-does-not-walk": Mutation(
-        6, "fs/core/attr_store.c", "!error && store->must_walk", "false"),
+        6, "fs/modes/attr_store.c", "!error && store->must_walk", "false"),
     "wider-mode-keeps-narrowing": Mutation(
-        6, "fs/core/privacy.c", "result = base;", ""),
+        6, "fs/modes/privacy.c", "result = base;", ""),
     "protected-file-looks-public": Mutation(
-        10, "fs/core/attrs.c", "stored->is_protected && !options->has_file_mode", "false"),
+        10, "fs/base/attrs.c", "stored->is_protected && !options->has_file_mode", "false"),
 }

@@ -3,12 +3,12 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "fs/core/attr_store.h"
+#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
-#include "fs/core/listing.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/ttl.h"
+#include "fs/modes/attr_store.h"
 #include "src/base/mem.h"
 
 struct commit_world world;

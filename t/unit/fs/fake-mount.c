@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/cache/znode.h"
 #include "fs/core/inval.h"
-#include "fs/core/znode.h"
 #include "fs/events/change.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"

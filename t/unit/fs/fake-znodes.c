@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 #include "src/base/buf.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
@@ -268,7 +268,7 @@ void fake_znodes_time_out_all(void)
 	}
 }
 
-/* ---- what fs/core/znode.c needs besides ---- */
+/* ---- what fs/cache/znode.c needs besides ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
 		  void *data, uint64_t *ret_id)

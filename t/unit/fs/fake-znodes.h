@@ -7,7 +7,7 @@
 #include "src/zk/record.h"
 
 /*
- * A server's znodes behind what fs/core/znode.c asks of the client: a question waits
+ * A server's znodes behind what fs/cache/znode.c asks of the client: a question waits
  * until the test lets it be answered, and is answered with what is there then.
  * Each change is a txn with the next zxid; no events are sent, that is for the
  * test to do.

@@ -1,8 +1,8 @@
 #include "t/unit/lib/cmocka.h"
 
-#include "fs/core/attrs.h"
-#include "fs/core/options.h"
-#include "fs/core/protect.h"
+#include "fs/base/attrs.h"
+#include "fs/base/protect.h"
+#include "fs/host/options.h"
 
 static struct attrs parsed(const char *text)
 {

@@ -1,6 +1,6 @@
 #include "t/unit/lib/cmocka.h"
 
-#include "fs/core/znode.h"
+#include "fs/cache/znode.h"
 #include "fs/events/change.h"
 #include "t/unit/fs/fake-mount.h"
 #include "t/unit/fs/fake-znodes.h"

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/journal.h"
+#include "fs/cache/journal.h"
 
 static void add(struct journal *journal, const char *path)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/messages.h"
+#include "fs/server/messages.h"
 #include "src/base/buf.h"
 #include "t/unit/lib/cmocka.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/name.h"
+#include "fs/base/name.h"
 #include "src/base/prng.h"
 #include "src/zk/path.h"
 

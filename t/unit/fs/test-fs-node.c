@@ -6,7 +6,7 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/core/node.h"
+#include "fs/inode/node.h"
 #include "src/base/mem.h"
 
 /* ---- what node.c asks of its neighbours ---- */

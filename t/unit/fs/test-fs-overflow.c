@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/announced.h"
+#include "fs/cache/announced.h"
 #include "fs/core/fs.h"
 #include "fs/events/overflow.h"
 #include "fs/file/file.h"

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fs/core/predecessor.h"
+#include "fs/inode/predecessor.h"
 #include "src/base/mem.h"
 
 enum { REMOVED_MS = 1000, EXPIRY_MS = REMOVED_MS + PREDECESSOR_AGE_MAX_MS };

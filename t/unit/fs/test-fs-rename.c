@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/attr_store.h"
+#include "fs/cache/znode.h"
 #include "fs/core/place.h"
-#include "fs/core/znode.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
+#include "fs/modes/attr_store.h"
 #include "fs/names/gone.h"
 #include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"

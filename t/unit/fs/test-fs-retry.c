@@ -1,6 +1,6 @@
 #include "t/unit/lib/cmocka.h"
 
-#include "fs/core/retry.h"
+#include "fs/inode/retry.h"
 
 static void each_thread_has_its_own_retry(void **state)
 {

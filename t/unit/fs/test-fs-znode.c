@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/cache/listing.h"
+#include "fs/cache/znode.h"
 #include "fs/core/fs.h"
-#include "fs/core/listing.h"
-#include "fs/core/request.h"
-#include "fs/core/znode.h"
+#include "fs/request/request.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

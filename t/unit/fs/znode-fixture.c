@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/request.h"
+#include "fs/request/request.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"

@@ -1,8 +1,8 @@
 #ifndef T_UNIT_FS_ZNODE_FIXTURE_H
 #define T_UNIT_FS_ZNODE_FIXTURE_H
 
+#include "fs/cache/znode.h"
 #include "fs/core/fs.h"
-#include "fs/core/znode.h"
 #include "t/unit/lib/cmocka.h"
 
 /* A mount's cache of znodes, with a client whose requests wait until the test answers them. */

@@ -1,0 +1,45 @@
+#include "fs/inode/zkfs_dir.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "fs/core/fs.h"
+
+const struct zkfs_entry zkfs_entries[] = {
+	{.name = "at", .type = S_IFDIR},
+	{.name = "events", .type = S_IFREG, .kind = NODE_EVENTS},
+	{.name = "local", .type = S_IFLNK, .kind = NODE_LOCAL},
+	{.name = "locks", .type = S_IFREG, .kind = NODE_LOCKS},
+	{.name = "members", .type = S_IFREG, .kind = NODE_MEMBERS},
+	{.name = "since", .type = S_IFDIR},
+	{.name = "stale", .type = S_IFDIR},
+	{.name = "status", .type = S_IFREG, .kind = NODE_STATUS},
+	{0},
+};
+
+const struct zkfs_entry *zkfs_entry_of_name(const char *name)
+{
+	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
+		if (entry->type != S_IFDIR && strcmp(entry->name, name) == 0)
+			return entry;
+	return NULL;
+}
+
+const struct zkfs_entry *zkfs_entry_of_kind(enum node_kind kind)
+{
+	for (const struct zkfs_entry *entry = zkfs_entries; entry->name; entry++)
+		if (entry->type != S_IFDIR && entry->kind == kind)
+			return entry;
+	return NULL;
+}
+
+off_t zkfs_file_size(void)
+{
+	return sysconf(_SC_PAGESIZE);
+}
+
+/* The kernel names the lock owner in each direct read. */
+bool zkfs_read_is_for_cache(const struct fuse_file_info *fi)
+{
+	return fi->lock_owner == 0;
+}

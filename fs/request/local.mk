@@ -1,0 +1,7 @@
+fs_libfs_a_SOURCES += \
+	%D%/checks.c %D%/checks.h \
+	%D%/confine.c %D%/confine.h \
+	%D%/credentials.c %D%/credentials.h \
+	%D%/pause.c %D%/pause.h \
+	%D%/request.c %D%/request.h \
+	%D%/trace.c %D%/trace.h
