@@ -13,4 +13,5 @@ replica_peers_libpeers_a_SOURCES = \
 	%D%/peers_names.c %D%/peers_names.h \
 	%D%/peers_probe.c \
 	%D%/peers_sasl.c %D%/peers_sasl.h \
+	%D%/peers_wire.c \
 	%D%/sparse_log.h

@@ -128,6 +128,18 @@ struct peers_election {
 msec_t peers_now_ms(const struct peers_election *peers);
 void peers_wake_at(struct peers_election *peers, msec_t at_ms);
 
+/* Return NULL if there is none. */
+struct peer *peers_find(const struct peers_election *peers, int64_t sid);
+struct peer *peers_add(struct peers_election *peers, int64_t sid,
+		       const struct quorum_server *server);
+/* Make wire the connection to its peer. */
+void peer_adopt(struct peer *peer, struct wire *wire);
+void peer_tell_reach_if_news(struct peer *peer, enum election_reach reach);
+/* A stranger is forgotten when nothing connects us any more. The peer may be gone then. */
+void peer_forget_if_stranger(struct peer *peer);
+
+/* ---- peers_wire.c ---- */
+
 struct wire *wire_new(struct peers_election *peers, struct peer *peer);
 /* The wire's conn is gone, or has another owner. */
 void wire_free(struct wire *wire);
@@ -135,11 +147,14 @@ void wire_drop(struct wire *wire, const char *why); /* takes NULL */
 /* Without TLS: what is dialed only to see whether somebody listens says nothing. */
 extern const struct conn_options wire_options;
 
-/* Make wire the connection to its peer. */
-void peer_adopt(struct peer *peer, struct wire *wire);
-void peer_tell_reach_if_news(struct peer *peer, enum election_reach reach);
-/* A stranger is forgotten when nothing connects us any more. The peer may be gone then. */
-void peer_forget_if_stranger(struct peer *peer);
+void peers_accept(struct conn *conn, void *data);
+/* Return why that server is kept out, or NULL. vote may be null. */
+const char *wire_find_refusal(const struct wire *wire, int64_t sid, struct bytes vote);
+/* A wire is half open until its caller has identified itself. */
+void wire_leave_half_open(struct wire *wire);
+void peers_expire_half_open(struct peers_election *peers);
+/* Admit one caller whose probe of the earlier connection has failed. False: there is none. */
+bool peers_admit_newcomer(struct peers_election *peers);
 
 /* ---- peers_arrival.c ---- */
 
