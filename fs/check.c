@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "fs/cache/listing.h"
+#include "fs/cache/name_set.h"
 #include "fs/file/handle.h"
 #include "fs/lock/lock.h"
 #include "fs/request/request.h"
@@ -37,8 +37,8 @@ static void check_known_parts(const struct znode *znode)
 		ASSERT(znode->value->mzxid == znode->stat.mzxid);
 	}
 	if (znode->known & ZNODE_CHILDREN) {
-		ASSERT(znode->children_memory);
-		ASSERT(znode->children_cversion == znode->stat.cversion);
+		ASSERT(znode->list.memory);
+		ASSERT(znode->list.cversion == znode->stat.cversion);
 	}
 }
 
@@ -46,18 +46,18 @@ static void check_znode(const struct fs *fs, const struct znode *znode)
 {
 	if (znode->known & ZNODE_STAT)
 		check_known_parts(znode);
-	ASSERT(list_is_linked(&znode->lru) || znode->use_count > 0);
+	ASSERT(list_is_linked(&znode->lru.link) || znode->use_count > 0);
 	/* A caller waits only for a question that is in flight. */
-	ASSERT(list_is_empty(&znode->waiting) || znode->asked);
-	ASSERT(znode->use_count >= length_of(&znode->formers) + znode->acl.is_asked);
-	ASSERT(!znode->acl.hash || znode_of_hash(fs, znode->acl.hash) == znode);
+	ASSERT(list_is_empty(&znode->asking.waiting) || znode->asking.asked);
+	ASSERT(znode->use_count >= length_of(&znode->formers) + znode->asking.awaits_acl);
+	ASSERT(!znode->acl.hash || znode_of_hash(fs->cache, znode->acl.hash) == znode);
 	ASSERT(!znode->acl.is_refused || !znode->acl.memory);
 	ASSERT(!znode->value || znode->value->reference_count > 0);
 }
 
 static void check_cache(const struct fs *fs)
 {
-	const struct znode_cache *cache = &fs->znodes;
+	const struct cache *cache = fs->cache;
 	size_t pinned_cost = 0;
 	size_t spared_cost = 0;
 	size_t overhead = 0;
@@ -69,16 +69,16 @@ static void check_cache(const struct fs *fs)
 		check_znode(fs, znode);
 		size += (znode->value ? znode->value->size : 0) +
 			bytes_size(znode->children.encoded) + bytes_size(znode->acl.list.encoded) +
-			listing_size(znode);
-		overhead += znode->overhead;
-		pinned_cost += znode->pinned_cost;
-		spared_cost += znode->is_spared ? znode->overhead : 0;
+			(znode->listing.names ? znode->listing.names->size : 0);
+		overhead += znode->lru.overhead;
+		pinned_cost += znode->lru.pinned_cost;
+		spared_cost += znode->lru.is_spared ? znode->lru.overhead : 0;
 	}
 	ASSERT(size == cache->size);
 	ASSERT(overhead == cache->overhead);
 	ASSERT(pinned_cost == cache->pinned_cost && pinned_cost <= size + overhead);
 	ASSERT(spared_cost == cache->spared_cost);
-	ASSERT(cache->arming_count <= ZNODE_ARMING_MAX);
+	ASSERT(cache->arming_count <= CACHE_ARMING_MAX);
 	ASSERT(!(cache->watched && cache->one_shot));
 }
 
@@ -90,30 +90,31 @@ static void check_node(const struct fs *fs, const struct node *node)
 
 	/* Nothing would ever free a node without references. */
 	ASSERT(node_is_live(node) || node->hold_count > 0 || list_is_linked(&node->slot.age));
-	ASSERT(node->hold_count >= node->locked_dir + node->locked_inode + node->running_count +
-					   length_of(&node->unborn) + (node->file != NULL));
-	ASSERT(node->nodeid < fs->nodes.nodeid_next);
+	ASSERT(node->hold_count >= node->locked.dir + node->locked.inode +
+					   node->open.running_count +
+					   length_of(&node->open.unborn) + (node->file != NULL));
+	ASSERT(node->nodeid < fs->nodes->nodeid_next);
 	ASSERT(zk_path_is_within(path, bytes_of_text(fs->root_path)));
 	ASSERT(!node->is_link || node->kind == NODE_FILE);
 	ASSERT(!node->file || node->file->node == node);
-	ASSERT(!node->former_of || node->is_former);
-	ASSERT((node->former_of != NULL) == list_is_linked(&node->former_link));
+	ASSERT(!node->events.former_of || node->events.is_former);
+	ASSERT((node->events.former_of != NULL) == list_is_linked(&node->events.former_link));
 	ASSERT(!node->attached ||
-	       map_find(&fs->nodes.by_key, bytes_of_text(node->key)) == &node->slot.by_key);
+	       map_find(&fs->nodes->by_key, bytes_of_text(node->key)) == &node->slot.by_key);
 	ASSERT((node->znode != NULL) == (node->attached && node_has_znode(node)));
 	/* znode_peek would make the entry forget what a reconnection can keep. */
-	ASSERT(!node->znode || &node->znode->by_path == map_find(&fs->znodes.by_path, path));
+	ASSERT(!node->znode || &node->znode->by_path == map_find(&fs->cache->by_path, path));
 	ASSERT(!node->znode || node->znode->use_count > 0);
 }
 
 static void check_nodes(const struct fs *fs)
 {
-	const struct node *root = node_find(fs, FUSE_ROOT_ID);
+	const struct node *root = node_find(fs->nodes, FUSE_ROOT_ID);
 	size_t attached_count = 0;
 	size_t child_count = 0;
 	size_t lock_count = 0;
 
-	map_for_each (&fs->nodes.by_id, at) {
+	map_for_each (&fs->nodes->by_id, at) {
 		const struct node_slot *slot = node_slot_at(at);
 		const struct node *node = slot->is_bare ? NULL : list_item(slot, struct node, slot);
 
@@ -122,12 +123,12 @@ static void check_nodes(const struct fs *fs)
 		if (!node)
 			continue;
 		check_node(fs, node);
-		lock_count += node->locked_dir + node->locked_inode;
+		lock_count += node->locked.dir + node->locked.inode;
 	}
 	ASSERT(child_count < attached_count);
-	ASSERT(length_of(&fs->nodes.recent) == fs->nodes.recent_count);
+	ASSERT(length_of(&fs->nodes->recent) == fs->nodes->recent_count);
 	/* The notifier would skip a directory for ever whose lock no request accounts for. */
-	list_for_each (&fs->requests, at) {
+	list_for_each (&fs->requests.all, at) {
 		const struct request *request = list_item(at, struct request, link);
 
 		ASSERT(request->answered == request->is_late);
@@ -135,7 +136,7 @@ static void check_nodes(const struct fs *fs)
 			      (request->inode != NULL);
 	}
 	ASSERT(lock_count == 0);
-	ASSERT(attached_count == fs->nodes.by_key.count);
+	ASSERT(attached_count == fs->nodes->by_key.count);
 	ASSERT(root->attached);
 	ASSERT(root->czxid == 0);
 }
@@ -145,7 +146,7 @@ static void check_nodes(const struct fs *fs)
 static void check_handle(const struct file *file, const struct handle *handle)
 {
 	ASSERT(handle->file == file);
-	ASSERT(handle->origin != HANDLE_CREATES || file->unborn);
+	ASSERT(handle->origin != HANDLE_CREATES || file->node->open.is_unborn);
 	ASSERT(commit_is_under_way(&handle->commit) == (file->committing == handle));
 	commit_check(&handle->commit);
 	/* The kernel sends nothing more for a released handle, so only its commit can end it. */
@@ -157,8 +158,8 @@ static void check_file(const struct file *file)
 	ASSERT(file->node->file == file);
 	ASSERT(file->use_count > 0 || !list_is_empty(&file->handles) ||
 	       list_is_linked(&file->failed_link));
-	ASSERT(file->unborn == list_is_linked(&file->unborn_link));
-	ASSERT(file->unborn == (file->dir != NULL));
+	ASSERT(file->node->open.is_unborn == list_is_linked(&file->unborn_link));
+	ASSERT(file->node->open.is_unborn == (file->dir != NULL));
 	ASSERT(!file->committing || file->committing->file == file);
 	/* A queued commit waits for something that will start it. */
 	ASSERT(list_is_empty(&file->queue) || file->committing ||
@@ -195,7 +196,7 @@ void check_step(struct check *check)
 		return;
 	fs = check->fs;
 	check->budget += CHECK_ITEMS_PER_STEP;
-	if (check->budget < fs->znodes.by_path.count + fs->nodes.by_id.count)
+	if (check->budget < fs->cache->by_path.count + fs->nodes->by_id.count)
 		return;
 	check->budget = 0;
 	check_cache(fs);

@@ -82,7 +82,7 @@ static void append_node(struct buf *text, const struct node *node)
 static void append_path(const struct fs *fs, uint64_t nodeid, struct buf *text)
 {
 	const struct old *old = past_owns(nodeid) ? old_find(fs->past, nodeid) : NULL;
-	const struct node *node = node_find(fs, nodeid);
+	const struct node *node = node_find(fs->nodes, nodeid);
 
 	if (node)
 		append_node(text, node);

@@ -120,7 +120,7 @@ static bool answer_init(const struct fs *fs, const struct fuse_buf *request)
 	ssize_t size = capture_reply(fs->fuse, request, &reply, sizeof(reply));
 
 	reply.flags |= FUSE_PARALLEL_DIROPS;
-	if (fs->wait_max_ms) {
+	if (fs->kernel.wait_max_ms) {
 		reply.flags |= INIT_HAS_FLAGS2;
 		reply.flags2 |= INIT_FLAGS2_REQUEST_TIMEOUT;
 		reply.request_timeout_s = MOUNTPOINT_REQUEST_TIMEOUT_S;
@@ -182,12 +182,12 @@ static void dispatch_traced(struct fs *fs, const struct fuse_buf *request)
 	memcpy(&header, request->mem, sizeof(header));
 	buf_init(&text, SIZE_MAX); /* two paths bound it */
 	describe_request(fs, bytes_of(request->mem, request->size), &text);
-	fs->trace = trace_new(buf_bytes(&text));
+	fs->handoff.trace = trace_new(buf_bytes(&text));
 	buf_release(&text);
 	dispatch(fs, request);
-	trace_end(&fs->trace, result_without_request(fs, &header));
-	if (!list_is_empty(&fs->requests))
-		trace_waits(list_item(fs->requests.prev, struct request, link)->trace);
+	trace_end(&fs->handoff.trace, result_without_request(fs, &header));
+	if (!list_is_empty(&fs->requests.all))
+		trace_waits(list_item(fs->requests.all.prev, struct request, link)->trace);
 }
 
 void kernel_dispatch(struct fs *fs, const struct fuse_buf *request)

@@ -12,14 +12,16 @@ fs_libfs_a_SOURCES = \
 	%D%/mount.c %D%/mount.h %D%/mount_impl.h %D%/mount_setup.c \
 	%D%/mount_flags.c %D%/mount_flags.h \
 	%D%/ops.c %D%/ops.h \
-	%D%/past_ops.c %D%/past_ops.h
+	%D%/past_ops.c %D%/past_ops.h \
+	%D%/virtual.c %D%/virtual.h
 include fs/base/local.mk
 include fs/host/local.mk
 include fs/cache/local.mk
 include fs/inode/local.mk
 include fs/core/local.mk
-include fs/request/local.mk
 include fs/modes/local.mk
+include fs/handle/local.mk
+include fs/request/local.mk
 include fs/events/local.mk
 include fs/file/local.mk
 include fs/lock/local.mk

@@ -4,7 +4,8 @@
 #include <stdlib.h>
 
 #include "fs/core/inval.h"
-#include "fs/names/virtual.h"
+#include "fs/events/change.h"
+#include "fs/events/compare.h"
 #include "fs/past/past.h"
 #include "src/base/heap_trim.h"
 #include "src/base/log.h"
@@ -43,13 +44,13 @@ struct memory {
  */
 static size_t size_beside_cache(const struct fs *fs)
 {
-	return fs->nodes.size + fs->past->size + budget_size(&fs->budget) +
+	return fs->nodes->size + fs->past->size + budget_size(&fs->budget) +
 	       zk_client_watch_size(client_session(fs->client));
 }
 
 static size_t used_size(const struct fs *fs)
 {
-	return size_beside_cache(fs) + znode_cache_cost(&fs->znodes);
+	return size_beside_cache(fs) + cache_cost(fs->cache);
 }
 
 static size_t excess_size(const struct fs *fs)
@@ -63,21 +64,21 @@ static const char *pruning_off_reason(const struct fs *fs)
 	if (!inval_can_prune(fs))
 		return "it needs Linux 6.18";
 	/* One-shot watches cover only what the kernel holds. */
-	if (fs->znodes.one_shot && virtual_has_event_readers(fs))
+	if (fs->cache->one_shot && !list_is_empty(&fs->events.audiences))
 		return ".zkfs/events is open, with watch=nodes";
 	return NULL;
 }
 
 static bool has_too_many_nodes(const struct fs *fs)
 {
-	return (int64_t)fs->nodes.size > fs->options->cache_size / NODES_SHARE &&
+	return (int64_t)fs->nodes->size > fs->options->cache_size / NODES_SHARE &&
 	       (int64_t)used_size(fs) > fs->options->cache_size / PLENTY_SHARE;
 }
 
 /* A few directories can pin long lists. Only pruning frees those. */
 static bool pins_too_much(const struct fs *fs)
 {
-	return (int64_t)fs->znodes.pinned_cost > fs->options->cache_size / PINNED_SHARE &&
+	return (int64_t)fs->cache->pinned_cost > fs->options->cache_size / PINNED_SHARE &&
 	       !pruning_off_reason(fs);
 }
 
@@ -100,10 +101,10 @@ static bool shrink(struct fs *fs)
 
 	if ((has_too_many_nodes(fs) || pins_too_much(fs)) && !pruning_off_reason(fs))
 		has_more |= node_table_prune(fs);
-	taken = size_beside_cache(fs) + fs->znodes.pinned_cost;
-	fs->znodes.unpinned_max =
+	taken = size_beside_cache(fs) + fs->cache->pinned_cost;
+	fs->cache->unpinned_max =
 		(size_t)number_max(limit - (int64_t)taken, limit / CACHE_SHARE_MIN);
-	return znode_cache_shrink(fs) || has_more;
+	return cache_shrink(fs_cache(fs)) || has_more;
 }
 
 static void warn_of_excess(struct memory *memory)
@@ -120,13 +121,9 @@ static void warn_of_excess(struct memory *memory)
 	log_warn("memory",
 		 "%zu inodes, %zu watches and %zu MiB of open files make the mount exceed its "
 		 "cache size by %zu MiB%s%s",
-		 fs->nodes.by_id.count, zk_client_watch_count(client_session(fs->client)),
+		 fs->nodes->by_id.count, zk_client_watch_count(client_session(fs->client)),
 		 budget_size(&fs->budget) >> 20, excess_size(fs) >> 20,
 		 reason ? "; pruning is off: " : "", reason ? reason : "");
-}
-
-static void on_wakeup(uv_timer_t *timer)
-{
 }
 
 static void on_turn(uv_prepare_t *before_wait)
@@ -136,6 +133,7 @@ static void on_turn(uv_prepare_t *before_wait)
 	msec_t now_ms = loop_now_ms(fs->loop);
 	bool has_more = shrink(fs);
 
+	compare_take_records(fs->events.compare);
 	if (!has_more)
 		warn_of_excess(memory);
 	has_more |= inval_continue(fs);
@@ -143,7 +141,7 @@ static void on_turn(uv_prepare_t *before_wait)
 	/* The call fails only for a closed handle. */
 	if (has_more || memory->trim.due_ms != INT64_MAX)
 		(void)uv_timer_start(
-			&memory->wakeup, on_wakeup,
+			&memory->wakeup, loop_wake,
 			has_more ? 0 : (uint64_t)msec_max(memory->trim.due_ms - now_ms, 0), 0);
 }
 

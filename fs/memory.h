@@ -12,7 +12,7 @@
  * Once half of the limit is used, nodes age and are pruned until they take a sixteenth of it. The
  * kernel keeps those that are in use, and before Linux 6.18 all of them. They then displace the
  * cache, except for a small share that read-ahead needs, and may exceed the limit. So do open
- * files, up to the bound of fs/base/budget.h.
+ * files, up to the bound of fs/core/budget.h.
  */
 struct memory *memory_new(struct fs *fs);
 void memory_free(struct memory *memory);

@@ -11,10 +11,12 @@
 #include "fs/check.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
+#include "fs/events/compare.h"
 #include "fs/events/inject.h"
 #include "fs/events/recall.h"
 #include "fs/file/admit.h"
 #include "fs/file/file.h"
+#include "fs/file/handle.h"
 #include "fs/file/outage.h"
 #include "fs/file/temporary.h"
 #include "fs/host/mountpoint.h"
@@ -25,15 +27,16 @@
 #include "fs/mount_flags.h"
 #include "fs/mount_impl.h"
 #include "fs/names/dir.h"
-#include "fs/names/virtual.h"
 #include "fs/request/request.h"
 #include "fs/server/replica.h"
+#include "fs/session/drain.h"
 #include "fs/session/failover.h"
 #include "fs/session/gate.h"
 #include "fs/session/herd.h"
 #include "fs/session/home.h"
 #include "fs/session/refusal.h"
 #include "fs/session/stale.h"
+#include "fs/virtual.h"
 #include "src/base/assert.h"
 #include "src/base/inherited.h"
 #include "src/base/log.h"
@@ -42,10 +45,6 @@
 #include "src/zk/path.h"
 
 enum {
-	/* A replica of an ensemble may be the first that is started, and waits for the others. */
-	QUORUM_TIMEOUT_MS = 60000,
-	/* With bg, a server has this long to accept or refuse the mount before that is made. */
-	BG_TIMEOUT_MS = 500,
 	/* Requests taken from the kernel before other events of the loop get their turn. */
 	MOUNT_BATCH_MAX = 64,
 	/* The same before a stop, when the kernel may have queued the RELEASEs of closed files. */
@@ -56,10 +55,11 @@ static void begin_closing(struct mount *mount);
 
 /* ---- failures ---- */
 
-void mount_fail(struct mount *mount, int status, char *sentence)
+/* End the mount, and free the sentence. Only the first failure is reported. */
+static void fail(struct mount *mount, char *sentence)
 {
 	if (mount->phase < MOUNT_CLOSING)
-		mount->status = report_failure(mount->parts->report, status, sentence);
+		mount->status = report_failure(mount->parts->report, FS_EXIT_MOUNT, sentence);
 	free(sentence);
 	begin_closing(mount);
 }
@@ -75,12 +75,12 @@ static void on_attached(void *data)
 	if (mount->phase != MOUNT_READY)
 		return;
 	if (mount_flags_apply(&mount->fs, &why) < 0) {
-		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup(why.text));
+		fail(mount, mem_strdup(why.text));
 		return;
 	}
 	report_ready(mount->parts->report);
 	secure_watch_expiry(&mount->secure, &mount->loop);
-	if (mount->fs.session_live)
+	if (mount->fs.session.is_live)
 		log_info("mount", "%s is mounted at %s, session 0x%llx at %s", options->source,
 			 options->dir,
 			 (unsigned long long)zk_client_session_id(client_session(mount->fs.client)),
@@ -88,13 +88,6 @@ static void on_attached(void *data)
 	else
 		log_info("mount", "%s is mounted at %s, and waits for a session", options->source,
 			 options->dir);
-}
-
-static void announce(struct mount *mount)
-{
-	mount->phase = MOUNT_READY;
-	inject_attach(&mount->fs, mount->parts->notifier, mount->parts->options->dir, on_attached,
-		      mount);
 }
 
 static void take_requests(struct mount *mount, int count_max)
@@ -113,6 +106,7 @@ static void take_requests(struct mount *mount, int count_max)
 			break;
 		}
 		kernel_dispatch(&mount->fs, &mount->fuse_buf);
+		(void)drain(&mount->fs);
 		check_step(mount->check);
 	}
 	if (fuse_session_exited(fuse)) {
@@ -126,7 +120,7 @@ static void on_fuse_readable(uv_poll_t *poll, int status, int events)
 	take_requests(poll->data, MOUNT_BATCH_MAX);
 }
 
-void mount_attach(struct mount *mount)
+static void attach(struct mount *mount)
 {
 	const struct fs_options *options = mount->parts->options;
 
@@ -137,27 +131,34 @@ void mount_attach(struct mount *mount)
 		if (mount->fs.fuse)
 			fuse_session_destroy(mount->fs.fuse);
 		mount->fs.fuse = NULL;
-		mount_fail(
-			mount, FS_EXIT_MOUNT,
-			mem_printf(
-				"can't mount at %s: the kernel or fusermount3 refused it; mount as "
+		fail(mount,
+		     mem_printf("can't mount at %s: the kernel or fusermount3 refused it; mount as "
 				"root (in a container: with /dev/fuse and CAP_SYS_ADMIN), or at a "
 				"directory of your own with fuse3 installed",
 				options->dir));
 		return;
 	}
-	mount->fs.device = mountpoint_device(options->dir);
+	mount->fs.kernel.device = mountpoint_device(options->dir);
 	mount->fuse_fd_copy = mount_flags_keep_auto_unmount(&mount->fs);
 	if (!kernel_handshake(&mount->fs) || uv_poll_init(&mount->loop.uv, &mount->fuse_poll,
 							  fuse_session_fd(mount->fs.fuse)) != 0) {
-		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup("can't take requests from /dev/fuse"));
+		fail(mount, mem_strdup("can't take requests from /dev/fuse"));
 		return;
 	}
 	mount->has_fuse_poll = true;
 	mount->fuse_poll.data = mount;
 	uv_poll_start(&mount->fuse_poll, UV_READABLE, on_fuse_readable);
-	mount->fs.inval = inval_new(&mount->fs, mount->parts->invalidator);
-	announce(mount);
+	mount->fs.kernel.inval = inval_new(&mount->fs, mount->parts->invalidator);
+	mount->phase = MOUNT_READY;
+	inject_attach(&mount->fs, mount->parts->notifier, options->dir, on_attached, mount);
+}
+
+static void attach_or_fail(struct mount *mount, char *failure)
+{
+	if (failure)
+		fail(mount, failure);
+	else
+		attach(mount);
 }
 
 /* ---- the session ---- */
@@ -166,18 +167,18 @@ static void on_lost(struct mount *mount)
 {
 	const char *why = client_last_error(mount->fs.client);
 
-	if (!mount->fs.session_live)
+	if (!mount->fs.session.is_live)
 		return;
-	mount->fs.session_live = mount->fs.syncs_by_txn = false;
+	mount->fs.session.is_live = false;
 	recall_disconnected(&mount->fs);
 	gate_disconnected(mount->fs.gate);
 	virtual_disconnected(&mount->fs);
 	refusal_connection_changed(mount->refusal);
-	znode_note_loss(&mount->fs);
+	znode_note_loss(fs_cache(&mount->fs));
 	change_disconnected(&mount->fs);
 	outage_begin(&mount->fs);
 	lock_connection_changed(&mount->fs);
-	if (!mount->fs.closing && !zk_client_is_moving(client_session(mount->fs.client)))
+	if (!mount->fs.ending.closing && !zk_client_is_moving(client_session(mount->fs.client)))
 		log_warn("session", "the connection to %s is lost (%s); looking for a server",
 			 client_server(mount->fs.client), *why ? why : "no answer");
 }
@@ -187,10 +188,10 @@ static void on_grants(const struct zk_reply *reply, void *data)
 {
 	struct fs *fs = data;
 
-	if (!own_grants_take(fs, reply) || fs->closing)
+	if (!own_grants_take(fs, reply) || fs->ending.closing)
 		return;
 	log_info("session", "this client's grants have changed; reporting all files as changed");
-	change_went_back(fs);
+	compare_went_back(fs->events.compare);
 	change_compare_all(fs);
 }
 
@@ -201,22 +202,22 @@ static void ask_for_grants(struct fs *fs)
 	zk_request_get_data(&request, bytes_of_text(ZK_GRANTS_OWN_PATH), false);
 	request.connection_bound = true;
 	/* After a failure, the next connection asks again. */
-	(void)client_submit(fs->client, &request, on_grants, fs, NULL);
+	(void)fetch_submit(fs, &request, on_grants, fs, NULL);
 }
 
 static void on_connected(struct mount *mount, bool new_session)
 {
-	bool compares =
-		mount->phase != MOUNT_UNMOUNTED && !mount->fs.closing && mount->setup == SETUP_DONE;
+	bool compares = mount->phase != MOUNT_UNMOUNTED && !mount->fs.ending.closing &&
+			mount->setup == SETUP_DONE;
 
 	/* Replies that were recalled after the loss tell of the past. */
 	if (compares)
-		znode_suspend(&mount->fs);
+		znode_suspend(fs_cache(&mount->fs));
 	else
-		znode_forget_all(&mount->fs);
+		znode_forget_all(fs_cache(&mount->fs));
 	client_forget_error(mount->fs.client);
-	mount->fs.session_live = true;
-	mount->fs.connection_count++;
+	mount->fs.session.is_live = true;
+	mount->fs.session.connection_count++;
 	mount->session_id = zk_client_session_id(client_session(mount->fs.client));
 	virtual_connected(&mount->fs);
 	refusal_connection_changed(mount->refusal);
@@ -224,9 +225,9 @@ static void on_connected(struct mount *mount, bool new_session)
 		replica_forget_warning(mount->replica);
 	identity_ask(&mount->fs);
 	if (mount->setup == SETUP_WAITING && mount->phase < MOUNT_CLOSING)
-		mount_set_up(mount);
+		mount_set_up(mount, attach_or_fail);
 	ask_for_grants(&mount->fs);
-	znode_probe_limits(&mount->fs);
+	znode_probe_limits(fs_cache(&mount->fs));
 	if (mount->phase == MOUNT_UNMOUNTED)
 		return;
 	log_info("session", "%s session 0x%llx at %s", new_session ? "new" : "back with",
@@ -248,7 +249,7 @@ static void note_older_data(struct mount *mount)
 	if (older->count == mount->older_count)
 		return;
 	mount->older_count = older->count;
-	change_went_back(&mount->fs);
+	compare_went_back(mount->fs.events.compare);
 	log_warn("session",
 		 "the servers came back with older data: this mount has seen zxid 0x%llx, but "
 		 "their last zxid is 0x%llx. No server accepted its session within the timeout, so "
@@ -260,22 +261,21 @@ static void note_older_data(struct mount *mount)
 static void take_refusal(struct mount *mount, const struct client *client)
 {
 	const char *why = client_sasl_error(client);
-	char *sentence = why ? mem_strdup(why)
-			     : mem_printf("%s refuses the credentials of auth= or authfile=",
-					  client_server(client));
 
-	mount_fail(mount, FS_EXIT_MOUNT, sentence);
+	fail(mount, why ? mem_strdup(why)
+			: mem_printf("%s refuses the credentials of auth= or authfile=",
+				     client_server(client)));
 }
 
 /* At a start without a quorum, a server that serves reads is enough to mount. */
-static void on_standby_state(void *data, enum zk_client_state state)
+static void check_standby(struct mount *mount)
 {
-	struct mount *mount = data;
+	enum zk_client_state state = stale_take_standby_state(mount->stale);
 
 	if (mount->setup == SETUP_DONE)
 		return;
 	if (state == ZK_CLIENT_CONNECTED)
-		mount_set_up_stale(mount);
+		mount_set_up_stale(mount, attach_or_fail);
 	else if (state == ZK_CLIENT_AUTH_FAILED)
 		take_refusal(mount, client_standby(mount->fs.client));
 }
@@ -291,19 +291,12 @@ static void on_expired(struct mount *mount)
 		 (unsigned long long)mount->session_id);
 	outage_expire(fs);
 	contenders_session_lost(fs);
+	lock_end_lost(fs, "the session has expired");
 	if (!fs->options->fails_on_expire)
 		return;
 	incident_count(&fs->incidents.gave_up);
 	log_warn("session", "giving up (onexpire=fail): operations fail until %s is mounted again",
 		 fs->options->dir);
-}
-
-static void on_ended(void *data)
-{
-	struct mount *mount = data;
-
-	mount->phase = MOUNT_ENDED;
-	loop_stop(&mount->loop);
 }
 
 static void on_state(enum zk_client_state state, bool new_session, void *data)
@@ -322,8 +315,10 @@ static void on_state(enum zk_client_state state, bool new_session, void *data)
 	on_lost(mount);
 	if (state == ZK_CLIENT_EXPIRED)
 		on_expired(mount);
-	if (state == ZK_CLIENT_CLOSED)
-		on_ended(mount);
+	if (state == ZK_CLIENT_CLOSED) {
+		mount->phase = MOUNT_ENDED;
+		loop_stop(&mount->loop);
+	}
 }
 
 static void on_event(const struct zk_client_event *event, void *data)
@@ -333,7 +328,7 @@ static void on_event(const struct zk_client_event *event, void *data)
 	if (zk_path_is_valid(event->path) && name_is_contender(zk_path_name(event->path))) {
 		if (event->type == ZK_EVENT_NODE_DELETED)
 			contenders_deleted(&mount->fs, event->path);
-		else if (event->type == ZK_EVENT_NODE_DATA_CHANGED && mount->fs.znodes.one_shot)
+		else if (event->type == ZK_EVENT_NODE_DATA_CHANGED && mount->fs.cache->one_shot)
 			contenders_resume(&mount->fs); /* the event has used up the watch */
 	}
 	stale_note_event(mount->stale, event->zxid);
@@ -368,6 +363,22 @@ static void on_watching(void *data)
 	struct mount *mount = data;
 
 	home_note_watching(mount->home);
+}
+
+static void after_callback(void *data)
+{
+	struct mount *mount = data;
+
+	(void)drain(&mount->fs);
+}
+
+static void on_turn(struct loop_hook *hook)
+{
+	struct mount *mount = list_item(hook, struct mount, hook);
+
+	check_standby(mount);
+	if (drain(&mount->fs))
+		loop_again(&mount->loop);
 }
 
 /* ---- the end ---- */
@@ -430,41 +441,9 @@ static void on_connect_deadline(uv_timer_t *timer)
 	struct mount *mount = timer->data;
 
 	if (mount->parts->options->retries_in_background)
-		mount_attach(mount);
+		attach(mount);
 	else
-		mount_fail(mount, FS_EXIT_MOUNT, explain_no_session(mount));
-}
-
-/* ---- the replica ---- */
-
-/* With clientPort=0, each start has another port. */
-static void on_replica_restarted(void *data)
-{
-	struct mount *mount = data;
-	struct zk_servers servers;
-	struct error why;
-
-	if (zk_servers_parse(replica_servers(mount->replica), &servers, &why) != 0)
-		return;
-	client_set_first_port(mount->fs.client, servers.servers[0].port);
-	zk_servers_release(&servers);
-}
-
-static void print_status(const struct fs *fs, struct buf *buf)
-{
-	const struct mount *mount = list_item(fs, struct mount, fs);
-
-	program_print_status(&mount->program, buf);
-	if (fs->root_is_missing || fs->root_is_link)
-		buf_append_text(buf, "root_missing yes\n");
-	gate_print_status(fs->gate, buf);
-	stale_print_status(mount->stale, buf);
-	memory_print_status(mount->memory, buf);
-	if (!mount->replica)
-		return;
-	replica_print_status(mount->replica, buf);
-	if (!fs->session_live && replica_warning(mount->replica))
-		buf_printf(buf, "replica_warning %s\n", replica_warning(mount->replica));
+		fail(mount, explain_no_session(mount));
 }
 
 /* ---- beginning and end of the whole ---- */
@@ -481,7 +460,6 @@ static int find_servers(struct mount *mount, struct error *ret_error)
 
 		if (status != FS_EXIT_OK)
 			return status;
-		replica_observe(mount->replica, on_replica_restarted, mount);
 		text = replica_servers(mount->replica);
 	}
 	if (zk_servers_parse(text, &mount->servers, ret_error) != 0)
@@ -528,12 +506,7 @@ static void authenticate(const struct fs *fs)
 
 static void init_stale(struct mount *mount, const struct client_options *options)
 {
-	struct stale_source source = {
-		.servers = &mount->servers,
-		.options = *options,
-		.on_state = on_standby_state,
-		.data = mount,
-	};
+	struct stale_source source = {.servers = &mount->servers, .options = *options};
 	char address[32];
 	struct error why;
 
@@ -568,32 +541,36 @@ static void init_fs(struct mount *mount)
 		.on_recall = on_recall,
 		.on_watching = on_watching,
 		.on_lease_note = on_lease_note,
+		.after_each = after_callback,
 		.data = mount,
 	};
 
 	fs->options = options;
 	fs->loop = &mount->loop;
-	fs->word_tls = mount->secure.word;
-	fs->print_status = print_status;
-	fs->is_read_only = options->read_only;
+	fs->session.word_tls = mount->secure.word;
+	fs->kernel.is_read_only = options->read_only;
 	fs->root_path = *mount->servers.chroot ? mount->servers.chroot : "/";
-	list_init(&fs->requests);
-	list_init(&fs->streams);
-	znode_cache_init(&fs->znodes);
-	node_table_init(fs);
+	list_init(&fs->requests.all);
+	list_init(&fs->names.streams);
+	fs->cache = cache_new(options, fs->root_path);
+	fs->nodes = node_table_new(fs->cache);
 	budget_init(&fs->budget, options);
 	fs->files = files_new(fs);
-	fs->admission = admit_new(fs);
-	predecessors_init(&fs->predecessors);
+	fs->files->admission = admit_new(fs);
+	predecessors_init(&fs->names.predecessors);
 	identity_init(&fs->identity, options);
-	fs->contenders = contenders_new(fs, lock_end_lost);
-	fs->wait_max_ms = mountpoint_request_max_ms();
-	fs->change = change_new(fs);
-	fs->inject = inject_new(fs);
-	fs->virtual = virtual_new(fs);
+	fs->locks.contenders = contenders_new(fs);
+	fs->kernel.wait_max_ms = mountpoint_request_max_ms();
+	fs->events.change = change_new(fs);
+	fs->events.inject = inject_new(fs);
+	fs->names.virtual = virtual_new(fs);
+	/* It comes before the hook of the client, which sends what this one asks for. */
+	loop_hook_add(&mount->loop, &mount->hook, on_turn);
 	fs->client = client_new(&mount->loop, &mount->servers, &client_options, &callbacks);
+	if (mount->replica)
+		replica_set_client(mount->replica, fs->client);
 	fresh_init(fs);
-	fs->recall = recall_new(fs);
+	fs->events.recall = recall_new(fs);
 	fs->gate = gate_new(fs);
 	mount->memory = memory_new(fs);
 	mount->check = check_new(fs);
@@ -607,7 +584,7 @@ static void init_fs(struct mount *mount)
 		init_stale(mount, &client_options);
 	uv_timer_init(&mount->loop.uv, &mount->deadline);
 	mount->deadline.data = mount;
-	ending_init(&mount->ending, fs, on_ended, mount);
+	ending_init(&mount->ending, fs);
 	uv_timer_start(&mount->deadline, on_connect_deadline, (uint64_t)connect_timeout_ms(options),
 		       0);
 }
@@ -625,8 +602,8 @@ static void release(struct mount *mount)
 
 	fresh_release(fs);
 	request_fail_all(fs, EIO);
-	inval_free(fs->inval);
-	fs->inval = NULL; /* commits that fail from here on have nothing to invalidate */
+	inval_free(fs->kernel.inval);
+	fs->kernel.inval = NULL; /* commits that fail from here on have nothing to invalidate */
 	memory_free(mount->memory);
 	check_free(mount->check);
 	if (mount->has_fuse_poll)
@@ -634,34 +611,36 @@ static void release(struct mount *mount)
 	if (fs->fuse && mount->fuse_fd_copy >= 0)
 		(void)close(mount->fuse_fd_copy); /* nothing was written to it */
 	if (fs->fuse)
-		kernel_unmount(fs, fs->device);
+		kernel_unmount(fs, fs->kernel.device);
 	home_free(mount->home);
 	failover_free(mount->failover);
+	loop_hook_remove(&mount->hook);
 	stale_free(mount->stale);
 	file_discard_unfinished(fs);
 	client_free(fs->client);
-	admit_free(fs->admission);
+	fs->client = NULL;
+	admit_free(fs->files->admission);
 	gate_free(fs->gate);
-	recall_free(fs->recall);
+	recall_free(fs->events.recall);
 	herd_free(mount->herd);
 	refusal_free(mount->refusal);
-	inject_free(fs->inject);
-	change_free(fs->change);
+	inject_free(fs->events.inject);
+	change_free(fs->events.change);
 	lock_free_all(fs);
-	contenders_free(fs->contenders);
+	contenders_free(fs->locks.contenders);
 	if (fs->files)
 		temporary_free_all(fs);
 	files_free(fs->files);
-	predecessors_release(&fs->predecessors);
+	predecessors_release(&fs->names.predecessors);
 	identity_release(&fs->identity);
-	own_grants_release(&fs->own_grants);
-	caller_mounts_release(&fs->confinement.mounts);
+	own_grants_release(&fs->session.grants);
+	caller_mounts_release(&fs->requests.confinement.mounts);
 	dir_free_all(fs);
-	virtual_free(fs->virtual);
+	virtual_free(fs->names.virtual);
 	if (fs->fuse)
 		fuse_session_destroy(fs->fuse);
-	node_table_release(fs);
-	znode_cache_release(&fs->znodes);
+	node_table_free(fs->nodes);
+	cache_free(fs->cache);
 	close_handle((uv_handle_t *)&mount->deadline);
 	ending_release(&mount->ending);
 	for (size_t i = 0; i < sizeof(mount->signals) / sizeof(*mount->signals); i++)
@@ -676,7 +655,7 @@ static void run(struct mount *mount)
 {
 	watch_signals(mount);
 	init_fs(mount);
-	while (mount->phase != MOUNT_ENDED)
+	while (mount->phase != MOUNT_ENDED && !mount->ending.is_overdue)
 		loop_run(&mount->loop);
 	release(mount);
 }

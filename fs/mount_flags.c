@@ -125,21 +125,21 @@ void mount_flags_ioctl(struct fs *fs, fuse_req_t fuse, unsigned command, struct 
 {
 	bool compares = command == COMPARE_OPTION && bytes_size(input) == sizeof(struct comparison);
 	uid_t user = fuse_req_ctx(fuse)->uid;
-	int result = fs->is_read_only ? WAS_READ_ONLY : 0;
+	int result = fs->kernel.is_read_only ? WAS_READ_ONLY : 0;
 
 	/* libfuse fails for a caller that is gone. */
 	if (command != MAKE_WRITABLE && command != MAKE_READ_ONLY && !compares) {
-		trace_end(&fs->trace, ENOTTY);
+		trace_end(&fs->handoff.trace, ENOTTY);
 		(void)fuse_reply_err(fuse, ENOTTY);
 	} else if (user != 0 && user != geteuid()) {
-		trace_end(&fs->trace, EPERM);
+		trace_end(&fs->handoff.trace, EPERM);
 		(void)fuse_reply_err(fuse, EPERM);
 	} else if (compares) {
 		(void)fuse_reply_ioctl(fuse, differs(fs->options, input), NULL, 0);
 	} else {
-		fs->is_read_only = command == MAKE_READ_ONLY;
+		fs->kernel.is_read_only = command == MAKE_READ_ONLY;
 		log_info("mount", "%s is remounted %s", fs->options->dir,
-			 fs->is_read_only ? "read-only" : "read-write");
+			 fs->kernel.is_read_only ? "read-only" : "read-write");
 		(void)fuse_reply_ioctl(
 			fuse, result | (may_flag_read_only(fs) ? MAY_FLAG_READ_ONLY : 0), NULL, 0);
 	}

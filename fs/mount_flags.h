@@ -7,7 +7,7 @@
 /*
  * The options that the kernel enforces, and remount.
  *
- * zkfs itself enforces ro (fs->is_read_only), in every mount namespace. A read-only file system
+ * zkfs itself enforces ro (fs->kernel.is_read_only), in every mount namespace. A read-only file system
  * would refuse the notifier too. But the flag of a mount point is what access(2), statvfs(3) and
  * /proc/mounts show, and it does not affect the notifier's clone (fs/events/reach.h). So that flag
  * is set as well wherever the notifier has a clone or is not needed.

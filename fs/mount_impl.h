@@ -20,6 +20,10 @@ enum mount_phase {
 	MOUNT_ENDED,
 };
 
+struct mount;
+/* The setup has failed with this sentence, which the callee frees. NULL: it is time to mount. */
+typedef void (*mount_then_fn)(struct mount *mount, char *failure);
+
 struct mount {
 	struct fs fs;
 	const struct mount_parts *parts;
@@ -37,11 +41,13 @@ struct mount {
 	struct program program;
 	enum mount_phase phase;
 	enum mount_setup setup;
+	mount_then_fn then; /* of the setup */
 	int status;
 	struct fuse_buf fuse_buf;
 	uv_poll_t fuse_poll;
 	int fuse_fd_copy;    /* for auto_unmount, or -1; valid while fs.fuse is set */
 	uv_timer_t deadline; /* for connecting */
+	struct loop_hook hook;
 	struct ending ending;
 	uv_signal_t signals[3];
 	struct log_signals log_signals;
@@ -51,14 +57,9 @@ struct mount {
 	unsigned older_count;    /* how often the servers have come back with older data */
 };
 
-/* End the mount, and free the sentence. Only the first failure is reported. */
-void mount_fail(struct mount *mount, int status, char *sentence);
-/* Mount the directory, and begin to take the kernel's requests. */
-void mount_attach(struct mount *mount);
-
-/* The first session is there: check the root, set the watch, and attach if that is still due. */
-void mount_set_up(struct mount *mount);
-/* A server without a quorum serves reads: check the root there, and attach. */
-void mount_set_up_stale(struct mount *mount);
+/* The first session is there: check the root, and set the watch. */
+void mount_set_up(struct mount *mount, mount_then_fn then);
+/* A server without a quorum serves reads: check the root there. */
+void mount_set_up_stale(struct mount *mount, mount_then_fn then);
 
 #endif

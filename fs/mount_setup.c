@@ -12,9 +12,9 @@ static void finish_setup(struct mount *mount)
 {
 	mount->setup = SETUP_DONE;
 	if (mount->phase == MOUNT_UNMOUNTED) {
-		znode_start_over(&mount->fs);
-		mount_attach(mount);
-	} else if (!mount->fs.znodes.one_shot) { /* change_use_one_shot has compared */
+		znode_start_over(fs_cache(&mount->fs));
+		mount->then(mount, NULL);
+	} else if (!mount->fs.cache->one_shot) { /* change_use_one_shot has compared */
 		change_compare_all(&mount->fs);
 	}
 }
@@ -40,13 +40,13 @@ static void on_watch_set(const struct zk_reply *reply, void *data)
 
 	if (is_setup_over(mount, reply))
 		return;
-	mount->fs.znodes.watched = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK;
-	if (mount->fs.znodes.watched) {
+	mount->fs.cache->watched = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK;
+	if (mount->fs.cache->watched) {
 		finish_setup(mount);
 	} else if (mount->parts->options->watch == FS_WATCH_TREE) {
-		mount_fail(mount, FS_EXIT_MOUNT,
-			   mem_printf("%s refuses a recursive watch (%s); mount with watch=nodes",
-				      client_server(mount->fs.client), zk_code_name(reply->code)));
+		mount->then(mount,
+			    mem_printf("%s refuses a recursive watch (%s); mount with watch=nodes",
+				       client_server(mount->fs.client), zk_code_name(reply->code)));
 	} else {
 		/* Servers before 3.6 close the connection; the session goes on. */
 		log_info("mount", "%s refuses a recursive watch (%s): watching by node",
@@ -66,11 +66,10 @@ static void set_watch(struct mount *mount)
 	}
 	zk_request_add_watch(&request, bytes_of_text(mount->fs.root_path),
 			     ZK_WATCH_PERSISTENT_RECURSIVE);
-	err = client_submit(mount->fs.client, &request, on_watch_set, mount, NULL);
+	err = fetch_submit(&mount->fs, &request, on_watch_set, mount, NULL);
 	if (err)
-		mount_fail(mount, FS_EXIT_MOUNT,
-			   mem_printf("can't set a watch on %s: %s", mount->fs.root_path,
-				      strerror(-err)));
+		mount->then(mount, mem_printf("can't set a watch on %s: %s", mount->fs.root_path,
+					      strerror(-err)));
 }
 
 /* False if the mount has failed for what that server says of its root. */
@@ -80,16 +79,15 @@ static bool accepts_root(struct mount *mount, const struct zk_reply *reply, cons
 	const char *advice = zk_servers_chroot_advice(mount->fs.root_path);
 
 	if (refusal)
-		mount_fail(mount, FS_EXIT_MOUNT, mem_strdup(refusal));
+		mount->then(mount, mem_strdup(refusal));
 	else if (reply->code == ZK_NONODE)
-		mount_fail(
-			mount, FS_EXIT_MOUNT,
-			mem_printf("the ensemble at %s has no znode %s; %s", server,
-				   mount->fs.root_path,
-				   advice ? advice : "create it first, or leave the chroot out"));
+		mount->then(mount, mem_printf("the ensemble at %s has no znode %s; %s", server,
+					      mount->fs.root_path,
+					      advice ? advice
+						     : "create it first, or leave the chroot out"));
 	else if (reply->code == ZK_SESSIONCLOSEDREQUIRESASLAUTH)
-		mount_fail(
-			mount, FS_EXIT_MOUNT,
+		mount->then(
+			mount,
 			mem_printf(
 				"%s requires an authentication scheme that this mount does not use "
 				"(enforce.auth.schemes, SASL)",
@@ -104,9 +102,9 @@ static void on_root_answer(const struct zk_reply *reply, const char *refusal, vo
 	if (is_setup_over(mount, reply))
 		return;
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
-		mount_fail(mount, FS_EXIT_MOUNT,
-			   mem_printf("the connection to %s was lost before the mount was ready",
-				      client_server(mount->fs.client)));
+		mount->then(mount,
+			    mem_printf("the connection to %s was lost before the mount was ready",
+				       client_server(mount->fs.client)));
 	else if (accepts_root(mount, reply, refusal, client_server(mount->fs.client)))
 		set_watch(mount);
 }
@@ -116,12 +114,13 @@ static void ask_for_root(struct mount *mount, chroot_then_fn then)
 	int err = chroot_check(&mount->fs, then, mount);
 
 	if (err)
-		mount_fail(mount, FS_EXIT_MOUNT,
-			   mem_printf("can't ask for %s: %s", mount->fs.root_path, strerror(-err)));
+		mount->then(mount, mem_printf("can't ask for %s: %s", mount->fs.root_path,
+					      strerror(-err)));
 }
 
-void mount_set_up(struct mount *mount)
+void mount_set_up(struct mount *mount, mount_then_fn then)
 {
+	mount->then = then;
 	mount->setup = SETUP_ASKING;
 	ask_for_root(mount, on_root_answer);
 }
@@ -133,10 +132,11 @@ static void on_stale_root(const struct zk_reply *reply, const char *refusal, voi
 	if (reply->is_stale && reply->outcome == ZK_OUTCOME_REPLIED &&
 	    accepts_root(mount, reply, refusal, client_server(client_standby(mount->fs.client))) &&
 	    mount->phase == MOUNT_UNMOUNTED)
-		mount_attach(mount);
+		mount->then(mount, NULL);
 }
 
-void mount_set_up_stale(struct mount *mount)
+void mount_set_up_stale(struct mount *mount, mount_then_fn then)
 {
+	mount->then = then;
 	ask_for_root(mount, on_stale_root);
 }

@@ -22,14 +22,15 @@
 #include "fs/names/link_copy.h"
 #include "fs/names/namespace.h"
 #include "fs/names/statfs.h"
-#include "fs/names/virtual.h"
 #include "fs/names/xattr.h"
 #include "fs/past/past.h"
 #include "fs/request/pause.h"
 #include "fs/request/request.h"
+#include "fs/request/shown.h"
 #include "fs/request/trace.h"
 #include "fs/session/ending.h"
 #include "fs/session/gate.h"
+#include "fs/virtual.h"
 #include "src/base/lock_ioctl.h"
 #include "src/base/log.h"
 #include "src/base/text.h"
@@ -41,7 +42,7 @@ static struct fs *fs_of(fuse_req_t fuse)
 
 static void refuse(fuse_req_t fuse, int error)
 {
-	trace_end(&fs_of(fuse)->trace, error);
+	trace_end(&fs_of(fuse)->handoff.trace, error);
 	/* libfuse fails for a caller that is gone. */
 	(void)fuse_reply_err(fuse, error);
 }
@@ -49,7 +50,7 @@ static void refuse(fuse_req_t fuse, int error)
 /* NULL: answered. The request would change the past, or the kernel or zkfs has made a mistake. */
 static struct node *node_or_refuse(fuse_req_t fuse, fuse_ino_t nodeid)
 {
-	struct node *node = node_find(fs_of(fuse), nodeid);
+	struct node *node = node_find(fs_of(fuse)->nodes, nodeid);
 
 	if (!node)
 		refuse(fuse, past_owns(nodeid) ? EROFS : ESTALE);
@@ -66,7 +67,7 @@ static bool is_virtual(const struct node *node)
 /* False: answered. Changes, locks and sync need a quorum. */
 static bool has_quorum(fuse_req_t fuse)
 {
-	if (!fs_of(fuse)->lacks_quorum)
+	if (!fs_of(fuse)->outage.lacks_quorum)
 		return true;
 	refuse(fuse, EROFS);
 	return false;
@@ -75,7 +76,7 @@ static bool has_quorum(fuse_req_t fuse)
 /* False: answered. fs/mount_flags.h says why the kernel alone can't enforce ro. */
 static bool may_write(fuse_req_t fuse)
 {
-	if (!fs_of(fuse)->is_read_only)
+	if (!fs_of(fuse)->kernel.is_read_only)
 		return has_quorum(fuse);
 	refuse(fuse, EROFS);
 	return false;
@@ -165,14 +166,14 @@ static void op_lookup(fuse_req_t fuse, fuse_ino_t parent, const char *name)
 
 static void op_forget(fuse_req_t fuse, fuse_ino_t nodeid, uint64_t count)
 {
-	node_forget_id(fs_of(fuse), nodeid, count);
+	node_forget_id(fs_of(fuse)->nodes, nodeid, count);
 	fuse_reply_none(fuse);
 }
 
 static void op_forget_multi(fuse_req_t fuse, size_t count, struct fuse_forget_data *forgets)
 {
 	for (size_t i = 0; i < count; i++)
-		node_forget_id(fs_of(fuse), forgets[i].ino, forgets[i].nlookup);
+		node_forget_id(fs_of(fuse)->nodes, forgets[i].ino, forgets[i].nlookup);
 	fuse_reply_none(fuse);
 }
 
@@ -286,10 +287,10 @@ static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid)
 
 	if (fs->options->link_copies && !past_owns(nodeid))
 		return true;
-	if (!fs->options->link_copies && !fs->warned_of_link)
+	if (!fs->options->link_copies && !fs->warned.of_link)
 		log_warn("mount", "a hard link was refused; with the option link=copy, link(2) "
 				  "copies the file: see HARD LINKS in zkfs-semantics(7)");
-	fs->warned_of_link = true;
+	fs->warned.of_link = true;
 	refuse(fuse, EPERM);
 	return false;
 }
@@ -342,7 +343,7 @@ static void op_setattr(fuse_req_t fuse, fuse_ino_t nodeid, struct stat *attr, in
 
 	if (!node)
 		return;
-	node->is_being_set = true;
+	node_note_being_set(node);
 	if (inject_takes_attr(fs_of(fuse), fuse, node) || !may_write(fuse))
 		return;
 	request = as_change(begin_on_inode(fuse, node));

@@ -23,7 +23,7 @@ static struct request *begin(fuse_req_t fuse)
 
 static void answer(fuse_req_t fuse, int error)
 {
-	trace_end(&fs_of(fuse)->trace, error);
+	trace_end(&fs_of(fuse)->handoff.trace, error);
 	(void)fuse_reply_err(fuse, error); /* it fails for a caller that is gone */
 }
 
@@ -41,7 +41,8 @@ static struct old *use_old(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static bool is_top(fuse_req_t fuse, fuse_ino_t parent, const char *name, enum old_kind *ret_kind)
 {
-	const struct node *dir = at_is_top(name, ret_kind) ? node_find(fs_of(fuse), parent) : NULL;
+	const struct node *dir =
+		at_is_top(name, ret_kind) ? node_find(fs_of(fuse)->nodes, parent) : NULL;
 
 	return dir && dir->kind == NODE_ZKFS;
 }

@@ -33,19 +33,19 @@ replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum
 replica/zkfsd	src/base src/zk src/tls src/io src/client replica/tree replica/store replica/history replica/config replica/system replica/data replica/driver
 fs/base		src/base src/zk src/client
 fs/host		src/base src/zk src/sasl src/client fs/base
-fs/cache	src/base src/zk src/client fs/base
+fs/cache	src/base src/zk fs/base
 fs/inode	src/base src/zk fs/host fs/cache
 fs/core		src/base src/zk src/client fs/inode
-fs/handle	src/base src/zk fs/core
+fs/modes	src/base src/zk src/client fs/core
+fs/handle	src/base src/zk fs/modes
 fs/request	src/base src/zk src/client fs/handle
-fs/modes	src/base src/zk src/client fs/request
 fs/events	src/base src/zk src/io src/client fs/request
-fs/file		src/base src/zk fs/modes fs/events
+fs/file		src/base src/zk fs/events
 fs/lock		src/base src/zk src/client fs/file
 fs/past		src/base src/zk src/client fs/events
 fs/names	src/base src/zk src/io src/client fs/lock fs/past
 fs/session	src/base src/zk src/tls src/io src/sasl src/client fs/names
-fs/server	src/base src/zk src/io fs/host
+fs/server	src/base src/zk src/io src/client fs/host
 fs		src/base src/zk src/tls src/io src/sasl src/client fs/session fs/server
 '
 
@@ -83,52 +83,56 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 # The mount's modules from the bottom up, each folder before its modules.
 fs_parts='
 base/
-	stored_name name attrs value reply protect budget grant
+	stored_name name attrs value reply protect grant join
 host/
-	process helper invalidator call operands options signals caller_mounts command_line program
+	process helper invalidator call options signals caller_mounts command_line program
 	configured mountpoint service report
 cache/
-	announced journal znode_fresh znode listing root znode_kind znode_acl znode_proof znode_era
-	znode_limit znode_stale znode_ask znode_shown
+	announced journal output root lru trust name_set acl limit facts entry news proof era ask
+	listing shown step
 inode/
-	zkfs_dir retry node node_bare predecessor
+	zkfs_dir retry node_slot forgotten node_bare node predecessor
 core/
-	fresh own_grants identity ahead inval node_age place node_znode znode_live
-handle/
-request/
-	credentials trace checks request pause confine
+	budget fs fetch fresh own_grants identity ahead inval node_age place checks
 modes/
 	privacy privacy_walk attr_store birth
+handle/
+	commit_state draft content holder state view
+request/
+	credentials trace shown request pause confine
 events/
-	command overflow inject_queue change_forgotten path_ring compare_path compare_forgotten
+	event_line readers audience old_names
+	command overflow inject_queue change_forgotten path_ring compare_notes compare_forgotten
 	inject_move recall change_raise new_calls reach notifier prefetch turn inject
-	change_one_shot compare_names compare former moves change event_line inject_answer
-	inject_follow readers
+	change_one_shot compare_path compare_names compare former moves change inject_answer
+	inject_follow
 file/
-	access allowance commit_state draft content admit holder opener policy writer tether ttl
-	view rescue handle due facts doubt commit fence commit_send closer refresh settle outage
-	temporary owner open create pages sync file
+	access allowance admit policy tether ttl
+	rescue handle due facts doubt commit_send commit fence closer refresh settle outage
+	temporary open create pages sync file
 lock/
-	contender contenders lease lock_lease lock_range scope lock lock_check lock_holders
+	contender contenders lock_lease scope lock lock_check lock_holders
 	lock_query
 past/
 	ask old latest_ask latest old_answer visit at at_lookup since past
 names/
-	gone attr audience stream dir edit_warn edit link link_guard link_copy namespace skip
-	mv_copy subtree rename_tree rename_kind rename rename_multi statfs virtual xattr
+	gone attr stream dir edit link link_copy namespace skip
+	mv_copy subtree rename_tree rename_multi rename statfs xattr
 session/
-	chroot ending failover gate herd home refusal secure stale
+	drain chroot ending failover gate herd home refusal secure stale
 server/
 	messages child replica
 ./
-	check describe mount_flags past_ops kernel memory mount_setup mount main ops
+	check describe mount_flags past_ops kernel memory virtual mount_setup mount main ops
 '
 
 # What is the same function of its arguments on every replica, and nothing else.
-pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin'
-pure_headers='errno.h inttypes.h limits.h stdarg.h stddef.h stdint.h stdio.h stdlib.h
+pure='src/zk replica/crc replica/quorum replica/zab replica/tree replica/metrics replica/server replica/admin
+	fs/base fs/cache'
+pure_headers='sys/stat.h sys/types.h
+	errno.h inttypes.h limits.h stdarg.h stddef.h stdint.h stdio.h stdlib.h
 	string.h strings.h time.h arpa/inet.h openssl/evp.h openssl/sha.h libdeflate.h isa-l/crc.h'
-impure_calls='time gettimeofday clock_gettime clock timespec_get nanosleep
+impure_calls='msec_wall time gettimeofday clock_gettime clock timespec_get nanosleep
 	localtime localtime_r mktime ctime ctime_r tzset gmtime
 	rand random drand48 lrand48 getrandom getentropy arc4random
 	getenv setlocale getpid
@@ -410,83 +414,11 @@ test_expect_success 'such a call is found, also as a callback, and so is a new m
 	! grep "^role.c" breaches
 EOT
 
-# ---- The mount has some ways upward. This list of them may only shrink. ----
-
-cat >tangles <<'EOF'
-core/listing.c calls znode_refresh
-core/node.c calls node_bare_is_looked_up
-core/node.c calls node_forget_bare
-core/node.c calls node_free_bare
-core/node.c calls node_restore
-core/node.c calls znode_is_empty_dir
-core/root.c calls znode_get
-core/znode.c calls listing_check
-core/znode.c calls listing_drop
-core/znode.c calls listing_expect
-core/znode.c calls znode_acl_check
-core/znode.c calls znode_acl_drop
-core/znode.c calls znode_catch_up
-core/znode_fresh.c calls root_is_link
-core/znode_fresh.c calls znode_is_current
-core/znode_fresh.c calls znode_proof_covers
-core/znode_proof.c calls znode_outdate
-events/change_raise.c calls former_tell
-events/change_raise.c calls inject_off_reason
-events/compare_path.c calls change_raise_found_attrs
-events/inject_move.c calls inject_pump
-events/inject_queue.c calls inject_pump
-file/commit.c calls commit_proceed
-file/open.c calls open_missing
-file/tether.c calls join_wait
-file/view.c calls handle_is_committing
-file/view.c calls handle_is_uncommitted
-lock/contender.c calls contender_retry_in
-mount_setup.c calls mount_attach
-mount_setup.c calls mount_fail
-names/rename.c calls rename_leave_to_copy
-names/rename.c calls rename_submit
-past/old.c calls past_start_ticking
-past/since.c calls past_start_ticking
-child.h stores on_exit
-child.h stores on_message
-child.h stores on_report
-core/fs.h stores is_behind
-core/fs.h stores on_detaching
-core/fs.h stores on_forgetting
-core/fs.h stores on_new_node
-core/fs.h stores on_retyped
-core/fs.h stores on_unlocked
-core/fs.h stores print_status
-core/node.h stores differs
-core/node.h stores gone
-core/node.h stores is_unborn
-core/node.h stores replaced
-core/node.h stores stat
-core/request.h stores on_withdraw
-core/znode.h stores on_answered
-core/znode.h stores on_attrs
-core/znode.h stores on_held
-core/znode.h stores on_relisting
-core/znode.h stores on_seen
-ending.h stores on_timeout
-events/change_impl.h stores observe
-events/compare_impl.h stores on_difference
-events/inject_impl.h stores on_attached
-events/overflow.c stores is_drained
-events/overflow.c stores raise
-events/prefetch.h stores on_answer
-events/readers.h stores answer
-lock/contender_impl.h stores on_lost
-messages.c stores on_end
-messages.c stores on_line
-names/audience.c stores deliver
-replica.c stores on_restarted
-stale.h stores on_state
-EOF
+# ---- In the mount, nothing leads upward. ----
 
 # A hook is a stored function pointer that a higher module can set: one in a header, or in a file
-# that takes function pointers from others. A pointer named "then" is no hook, because it answers the
-# caller of one operation.
+# that takes function pointers from others. A pointer that belongs to one operation is no hook:
+# "then" answers its caller, and "on_withdraw" cancels it.
 cat >hooks.awk <<'EOF'
 # Removes the first declaration of a function pointer from the line. Returns its name, or "".
 function take_pointer(	name) {
@@ -509,9 +441,11 @@ function take_pointer(	name) {
 	is_stored = is_in_struct || /^[a-z]/ && !/^typedef/ && !/[a-z_0-9]\(/
 	is_open[FILENAME] += FILENAME ~ /\.h$/
 	while ((name = take_pointer()) != "") {
-		if (name != "then" && is_stored)
+		if (name == "then" || name == "on_withdraw")
+			continue
+		if (is_stored)
 			stored[FILENAME " stores " name] = FILENAME
-		is_open[FILENAME] += name != "then" && is_public && !is_in_struct
+		is_open[FILENAME] += is_public && !is_in_struct
 	}
 }
 
@@ -523,41 +457,110 @@ END {
 EOF
 hooks=$PWD/hooks.awk
 
-# check_tangles DIR: compares the ways upward in that copy of fs/ with the list.
-check_tangles () {
-	{
-		check_calls "$1" "$fs_parts" | sed -E 's/:[0-9]+: ([a-z_0-9]+) .*/ calls \1/'
-		(cd "$1" && find -- * -name '*.[ch]' -exec awk -f "$hooks" -- {} +)
-	} | LC_ALL=C sort >actual &&
-	LC_ALL=C sort tangles | diff - actual
+# find_tangles DIR: prints the ways upward in that copy of fs/.
+find_tangles () {
+	check_calls "$1" "$fs_parts" | sed -E 's/:[0-9]+: ([a-z_0-9]+) .*/ calls \1/' &&
+	(cd "$1" && find -- * -name '*.[ch]' -exec awk -f "$hooks" -- {} +)
 }
 
-test_expect_success 'the mount has exactly the listed calls and hooks that lead upward' '
-	check_tangles "$srcdir/fs"
+test_expect_success 'the mount has no call and no hook that leads upward' '
+	find_tangles "$srcdir/fs" >actual &&
+	test_cmp /dev/null actual
 '
 
-test_expect_success 'a new call, callback, hook or module is found, and so is a needless entry' - <<\EOT
+test_expect_success 'a new call, callback, hook or module is found' - <<\EOT
 	cp -R "$srcdir/fs" fs &&
 	chmod -R u+w fs &&
 	printf '\tznode_get(fs);\n' >>fs/inode/node.c &&
-	printf '\tcall_later(lock_release, fs);\n' >>fs/file/draft.c &&
-	sed -i 's/^struct fs {$/&\n\tvoid (*on_new)(struct fs *fs);\n\tznode_seen_fn seen;/' fs/core/fs.h &&
+	printf '\tcall_later(lock_release, fs);\n' >>fs/handle/draft.c &&
+	sed -i 's/^struct fs {$/&\n\tvoid (*on_new)(struct fs *fs);\n\tznode_then_fn seen;/' fs/core/fs.h &&
 	printf 'static pause_fn hook;\nvoid set_hook(pause_fn new_hook)\n{\n}\n' >>fs/inode/retry.c &&
 	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/base/name.c &&
 	echo >fs/core/new.c &&
-	sed -i s/root_is_link/gone/ fs/cache/znode_fresh.c &&
-	sed -i /print_status/d fs/core/fs.h &&
-	! check_tangles fs >changes &&
-	grep '^[<>]' changes | LC_ALL=C sort >actual &&
+	find_tangles fs | LC_ALL=C sort >actual &&
 	cat >expected <<-\END &&
-	< core/fs.h stores print_status
-	< core/znode_fresh.c calls root_is_link
-	> core/fs.h stores on_new
-	> core/fs.h stores seen
-	> core/new.c has no place among the modules
-	> core/node.c calls znode_get
-	> core/retry.c stores hook
-	> file/draft.c calls lock_release
+	core/fs.h stores on_new
+	core/fs.h stores seen
+	core/new.c has no place among the modules
+	handle/draft.c calls lock_release
+	inode/node.c calls znode_get
+	inode/retry.c stores hook
+	END
+	test_cmp expected actual
+EOT
+
+# A part of a struct names its owner, a file or a folder: "struct { /* owner: lru.c */". Only the
+# owner assigns to the part's fields or links them, and the files that make and free the struct.
+cat >owners.awk <<'EOF'
+function folder_of(path) {
+	sub(/\/[^\/]*$/, "", path)
+	return path
+}
+
+function check(part_and_field,	header) {
+	header = header_of[part_and_field]
+	if (header == "" || FILENAME ~ makers[header])
+		return
+	if (owner[part_and_field] != FILENAME && owner[part_and_field] != folder_of(FILENAME))
+		print FILENAME " writes " part_and_field
+}
+
+BEGIN {
+	makers["fs/cache/znode.h"] = makers["fs/cache/cache.h"] = "^fs/cache/(entry|step).c$"
+	makers["fs/inode/node.h"] = "^fs/inode/node"
+	makers["fs/core/fs.h"] = "^fs/mount.c$"
+}
+
+FILENAME ~ /\.h$/ {
+	if (match($0, /owner: [^ ]+/)) {
+		name = substr($0, RSTART + 7, RLENGTH - 7)
+		part_owner = name ~ /^fs/ ? name : folder_of(FILENAME) "/" name
+	} else if (part_owner && /^\t\} [a-z_]+;/) {
+		for (field in fields) {
+			owner[substr($2, 1, length($2) - 1) "." field] = part_owner
+			header_of[substr($2, 1, length($2) - 1) "." field] = FILENAME
+			delete fields[field]
+		}
+		part_owner = ""
+	} else if (part_owner && match($0, /[a-z_]+;/)) {
+		fields[substr($0, RSTART, RLENGTH - 1)]
+	}
+	next
+}
+
+{
+	for (rest = $0; match(rest, /(->|fs\.)[a-z_]+\.[a-z_.]+/);) {
+		before = substr($0, 1, length($0) - length(rest) + RSTART - 1)
+		split(substr(rest, RSTART, RLENGTH), words, /->|\./)
+		rest = substr(rest, RSTART + RLENGTH)
+		if (rest ~ /^( [-+|&]?=( |$)|\+\+|--)/ || before ~ /(\+\+|--)[a-z_>.-]*$/ ||
+		    rest ~ /^\);/ && before ~ /list_(append|prepend|remove)\(/)
+			check(words[2] "." words[3])
+	}
+}
+EOF
+owners=$PWD/owners.awk
+
+# find_trespassers DIR: prints who writes to a part of another file in DIR/fs.
+find_trespassers () (
+	cd "$1" && { find fs -name '*.h' && find fs -name '*.c'; } | xargs awk -f "$owners"
+)
+
+test_expect_success 'each part of a struct of the mount is written by its owner alone' '
+	find_trespassers "$srcdir" >actual &&
+	test_cmp /dev/null actual
+'
+
+test_expect_success 'another writer is found, and a reader is not' - <<\EOT
+	printf '\tznode->trust.era++;\n\tera = znode->trust.era;\n' >>fs/cache/ask.c &&
+	printf '\tlist_remove(&node->cached.link);\n\tnode->open.due.has |= 1;\n' >>fs/file/due.c &&
+	printf '\tfs->outage.is_stale = true;\n\tnode->open.due.has |= 1;\n' >>fs/lock/lock.c &&
+	find_trespassers . | LC_ALL=C sort >actual &&
+	cat >expected <<-\END &&
+	fs/cache/ask.c writes trust.era
+	fs/file/due.c writes cached.link
+	fs/lock/lock.c writes open.due
+	fs/lock/lock.c writes outage.is_stale
 	END
 	test_cmp expected actual
 EOT

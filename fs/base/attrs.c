@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <sys/stat.h>
 
-#include "fs/host/options.h"
+#include "fs/base/options.h"
 #include "src/zk/stamp.h"
 
 /* ---- values ---- */
@@ -178,12 +178,7 @@ void attrs_stamp(struct attrs *attrs, const struct zk_stat *stat, bool is_dir)
 	attrs->stamp = zk_stamp_of(stat, is_dir);
 }
 
-void attrs_stamp_new(struct attrs *attrs, struct bytes path, size_t size, size_t child_count)
-{
-	attrs->stamp = zk_stamp_ahead(path, size, 0, child_count);
-}
-
-void attrs_stamp_next(struct attrs *attrs, struct bytes path, size_t size, int32_t version)
+void attrs_stamp_new(struct attrs *attrs, struct bytes path, size_t size, int32_t version)
 {
 	attrs->stamp = zk_stamp_ahead(path, size, version, 0);
 }

@@ -36,7 +36,7 @@ bool attrs_are_blank(const struct attrs *attrs);
 /*
  * Return what is stored after a change. Other clients see the entry in the ACL, so a znode gets one
  * only if the result differs from what is shown without it. The time of a directory does not count.
- * An entry is never removed, because other mounts would take that for a loss (znode_acl.c).
+ * An entry is never removed, because other mounts would take that for a loss (fs/cache/acl.c).
  */
 struct attrs attrs_after(const struct attrs *stored, const struct attrs *change,
 			 enum attrs_type type, const struct fs_options *options);
@@ -64,13 +64,11 @@ bool attrs_confine(struct attrs *file, const struct attrs *dir, uid_t insider);
  */
 void attrs_stamp(struct attrs *attrs, const struct zk_stat *stat, bool is_dir);
 /*
- * The same for a znode that is about to be created, together with child_count children. The path
- * is in the stamp, because a client that copies the ACL to another znode resets the version. A
+ * The same for a file that a create or a setData of size bytes is about to give that version. The
+ * path is in the stamp, because a client that copies the ACL to another znode resets the version. A
  * sequential path has no digits yet.
  */
-void attrs_stamp_new(struct attrs *attrs, struct bytes path, size_t size, size_t child_count);
-/* The same for a file that a setData of size bytes is about to give that version. */
-void attrs_stamp_next(struct attrs *attrs, struct bytes path, size_t size, int32_t version);
+void attrs_stamp_new(struct attrs *attrs, struct bytes path, size_t size, int32_t version);
 /* Whether there is a stored mtime, and the znode has not changed since it was stamped. */
 bool attrs_mtime_holds(const struct attrs *attrs, struct bytes path, const struct zk_stat *stat,
 		       bool is_dir);

@@ -7,7 +7,7 @@
 
 /*
  * A grant is one tenure of an exclusive lock. Requests and drafts keep the grants that they were
- * made under (fs/lock/scope.h), and their transactions check them (fs/request/checks.h). A grant lives
+ * made under (fs/lock/scope.h), and their transactions check them (fs/core/checks.h). A grant lives
  * as long as anything refers to it.
  */
 enum grant_state {

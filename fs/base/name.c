@@ -23,7 +23,6 @@
 
 #include "fs/base/stored_name.h"
 #include "src/base/assert.h"
-#include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/opcode.h"
 
@@ -37,11 +36,6 @@ enum { TTL_SECONDS_MAX = 0xffffffffffLL / 1000 };
 
 static const char ttl_prefix[] = ".ttl=";
 
-static bool text_is(const char *text, size_t size, const char *other)
-{
-	return strlen(other) == size && memcmp(text, other, size) == 0;
-}
-
 static bool is_hex(const char *text, size_t size)
 {
 	for (size_t i = 0; i < size; i++) {
@@ -51,22 +45,16 @@ static bool is_hex(const char *text, size_t size)
 	return true;
 }
 
-static size_t count_digits(const char *text, size_t size)
-{
-	size_t count = 0;
-
-	while (count < size && text[count] >= '0' && text[count] <= '9')
-		count++;
-	return count;
-}
-
 /* ".ttl=" and digits: special whatever the number says. */
 static bool is_ttl(const char *text, size_t size)
 {
 	size_t prefix_size = sizeof(ttl_prefix) - 1;
 
-	return size > prefix_size && memcmp(text, ttl_prefix, prefix_size) == 0 &&
-	       count_digits(text + prefix_size, size - prefix_size) == size - prefix_size;
+	for (size_t i = prefix_size; i < size; i++) {
+		if (text[i] < '0' || text[i] > '9')
+			return false;
+	}
+	return size > prefix_size && memcmp(text, ttl_prefix, prefix_size) == 0;
 }
 
 /* Whether a path component of that text means something else than a znode. */
@@ -76,10 +64,10 @@ static bool is_special(const char *text, size_t size, bool in_root)
 					       ".ephemeral", ".sequential", ".container"};
 
 	for (size_t i = 0; i < sizeof(specials) / sizeof(specials[0]); i++) {
-		if (text_is(text, size, specials[i]))
+		if (bytes_equal_text(bytes_of(text, size), specials[i]))
 			return true;
 	}
-	return is_ttl(text, size) || (in_root && text_is(text, size, ".zkfs"));
+	return is_ttl(text, size) || (in_root && bytes_equal_text(bytes_of(text, size), ".zkfs"));
 }
 
 /* The size of all "25" in a row at the beginning of text. */

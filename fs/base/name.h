@@ -1,7 +1,6 @@
 #ifndef FS_NAME_H
 #define FS_NAME_H
 
-#include "fs/inode/node.h"
 #include "src/base/bytes.h"
 
 /*
@@ -23,6 +22,15 @@ enum { NAME_SIZE_MAX = 255 };
 
 /* The shown form of a znode name, '\0' terminated. */
 void name_show(struct bytes name, bool in_root, char ret_shown[NAME_SIZE_MAX + 1]);
+
+/* How a name below a mode directory is created; all false for plain names. */
+struct create_mode {
+	bool ephemeral;
+	bool sequential;
+	bool container;
+	bool tethered;  /* ".ttl=0" below ".ephemeral": fs/file/tether.h */
+	int64_t ttl_ms; /* 0: none */
+};
 
 enum name_meaning {
 	NAME_ZNODE,   /* ret_name is the znode's name, owned by the caller */

@@ -1,15 +1,11 @@
 #include "fs/base/protect.h"
 
-#include <string.h>
-
 #include "fs/base/attrs.h"
 
 bool protect_entry_is_masked(const struct zk_acl *acl)
 {
-	size_t size = bytes_size(acl->id);
-
-	return bytes_equal_text(acl->scheme, "digest") && !attrs_is_entry(acl) && size >= 2 &&
-	       memcmp((const char *)acl->id.data + size - 2, ":x", 2) == 0;
+	return bytes_equal_text(acl->scheme, "digest") && !attrs_is_entry(acl) &&
+	       bytes_ends_with(acl->id, bytes_of_text(":x"));
 }
 
 bool protect_is_masked(const struct zk_acls *acls)

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 
-#include "src/base/log.h"
 #include "src/zk/code.h"
 
 int reply_errno(const struct zk_reply *reply)
@@ -30,19 +29,6 @@ bool reply_is_unknown(const struct zk_reply *reply)
 	if (reply->outcome == ZK_OUTCOME_EXPIRED || reply->outcome == ZK_OUTCOME_CLOSED)
 		return reply->sent;
 	return reply->outcome == ZK_OUTCOME_UNKNOWN || reply->outcome == ZK_OUTCOME_LATE;
-}
-
-void reply_log_unknown(const struct zk_reply *reply, const char *path)
-{
-	const char *why = "the session ended before the reply came";
-
-	if (!reply_is_unknown(reply))
-		return;
-	if (reply->outcome == ZK_OUTCOME_UNKNOWN)
-		why = "the connection was lost, and no server can tell whether the change was made";
-	else if (reply->outcome == ZK_OUTCOME_LATE)
-		why = "the connection was lost, and no server has answered within the timeout";
-	log_error("fs", "%s: outcome unknown: %s", path, why);
 }
 
 int reply_multi_errno(const struct zk_reply *reply, int32_t *ret_code, size_t *ret_at)
@@ -86,10 +72,29 @@ bool reply_created(const struct zk_reply *reply, struct zk_create2_response *ret
 int reply_acl(const struct zk_reply *reply, struct zk_get_acl_response *ret_response)
 {
 	struct jute_reader body = reply->body;
-	int error = reply_errno(reply);
 
-	if (error)
-		return error;
+	if (reply_errno(reply))
+		return reply_errno(reply);
 	zk_get_acl_response_read(&body, ret_response);
+	return body.error ? EIO : 0;
+}
+
+int reply_data(const struct zk_reply *reply, struct zk_get_data_response *ret_response)
+{
+	struct jute_reader body = reply->body;
+
+	if (reply_errno(reply))
+		return reply_errno(reply);
+	zk_get_data_response_read(&body, ret_response);
+	return body.error ? EIO : 0;
+}
+
+int reply_children(const struct zk_reply *reply, struct zk_get_children2_response *ret_response)
+{
+	struct jute_reader body = reply->body;
+
+	if (reply_errno(reply))
+		return reply_errno(reply);
+	zk_get_children2_response_read(&body, ret_response);
 	return body.error ? EIO : 0;
 }

@@ -21,8 +21,6 @@ int reply_errno(const struct zk_reply *reply);
 
 /* For a change: whether it may have been applied, although the reply is no success. */
 bool reply_is_unknown(const struct zk_reply *reply);
-/* If so, log "outcome unknown" with the path of the znode and the reason. */
-void reply_log_unknown(const struct zk_reply *reply, const char *path);
 
 /* The same of a multi: the errno of the operation that failed, with its code and position. */
 int reply_multi_errno(const struct zk_reply *reply, int32_t *ret_code, size_t *ret_at);
@@ -33,7 +31,9 @@ bool reply_stat(const struct zk_reply *reply, struct zk_stat *ret_stat);
 /* The same of a create, with the path; that is left as it is where only the Stat is known. */
 bool reply_created(const struct zk_reply *reply, struct zk_create2_response *ret_created);
 
-/* The answer to a getACL, or the positive errno. */
+/* Each returns 0 and the answer to a getACL, getData or getChildren2, or a positive errno. */
 int reply_acl(const struct zk_reply *reply, struct zk_get_acl_response *ret_response);
+int reply_data(const struct zk_reply *reply, struct zk_get_data_response *ret_response);
+int reply_children(const struct zk_reply *reply, struct zk_get_children2_response *ret_response);
 
 #endif

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "src/base/buf.h"
-#include "src/base/mem.h"
 #include "src/base/text.h"
 #include "src/zk/path.h"
 

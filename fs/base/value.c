@@ -1,13 +1,10 @@
-/* The value of a znode, which the cache and the handles share. */
-#include "fs/cache/znode.h"
+#include "fs/base/value.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-
-/* Apart from znode.c, so that what handles do with values is tested without a mount. */
 
 struct value *value_new(struct bytes data, const struct zk_stat *stat)
 {

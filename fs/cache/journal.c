@@ -1,9 +1,7 @@
 #include "fs/cache/journal.h"
 
 #include <string.h>
-#include <sys/random.h>
 
-#include "src/base/assert.h"
 #include "src/base/siphash.h"
 #include "src/zk/path.h"
 
@@ -52,7 +50,6 @@ uint64_t journal_take_position(struct journal *journal)
 {
 	if (journal->begin == 0) {
 		buf_init(&journal->paths, JOURNAL_SIZE_MAX);
-		ASSERT(getrandom(journal->key, sizeof(journal->key), 0) == sizeof(journal->key));
 		journal->begin = 1;
 	}
 	return journal->begin + journal->paths.size;

@@ -29,7 +29,7 @@ enum { JOURNAL_SIZE_MAX = 1 << 20 };
 struct journal {
 	struct buf paths; /* each ends with a NUL */
 	uint64_t begin;   /* the position of the first; 0: no position was taken */
-	uint64_t key[2];  /* of the proofs; drawn with the first position */
+	uint64_t key[2];  /* of the proofs; whoever takes the first position draws it */
 };
 
 void journal_release(struct journal *journal);

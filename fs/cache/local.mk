@@ -1,16 +1,22 @@
 fs_libfs_a_SOURCES += \
+	%D%/acl.c \
 	%D%/announced.c %D%/announced.h \
+	%D%/ask.c \
+	%D%/cache.h \
+	%D%/cache_impl.h \
+	%D%/entry.c \
+	%D%/era.c \
+	%D%/facts.c \
 	%D%/journal.c %D%/journal.h \
+	%D%/limit.c \
 	%D%/listing.c %D%/listing.h \
+	%D%/lru.c \
+	%D%/name_set.c %D%/name_set.h \
+	%D%/news.c \
+	%D%/output.c %D%/output.h \
+	%D%/proof.c \
 	%D%/root.c %D%/root.h \
-	%D%/znode.c %D%/znode.h \
-	%D%/znode_acl.c \
-	%D%/znode_ask.c \
-	%D%/znode_era.c \
-	%D%/znode_fresh.c \
-	%D%/znode_impl.h \
-	%D%/znode_kind.c \
-	%D%/znode_limit.c \
-	%D%/znode_proof.c \
-	%D%/znode_shown.c \
-	%D%/znode_stale.c %D%/znode_stale.h
+	%D%/shown.c \
+	%D%/step.c \
+	%D%/trust.c \
+	%D%/znode.h

@@ -1,7 +1,7 @@
 #ifndef FS_ROOT_H
 #define FS_ROOT_H
 
-#include "fs/core/fs.h"
+#include "fs/cache/cache.h"
 
 /*
  * A root that is a symbolic link. The kernel takes the root of a mount for a directory, but a new
@@ -10,20 +10,14 @@
  * watches stay, and report when it is replaced.
  *
  * Its children are no evidence, because they may be contenders for a lock. Only a link in which the
- * start has found real children is a directory; fs->former_link_czxid identifies it.
+ * start has found real children is a directory; cache->former_link_czxid identifies it.
  */
 
 /* Whether path is the chroot of the mount. */
-bool root_may_be_link(const struct fs *fs, struct bytes path);
+bool root_may_be_link(const struct cache *cache, struct bytes path);
 /* Whether znode is that chroot, and is known to be a link. */
-bool root_is_link(const struct fs *fs, const struct znode *znode);
+bool root_is_link(const struct cache *cache, const struct znode *znode);
 /* Whether the answer to a getACL is that of a link. */
-bool root_acl_shows_link(const struct fs *fs, const struct zk_get_acl_response *response);
-
-/*
- * For a write to path, or below it, that reads nothing first. then gets ENOENT if path is a root
- * that is a link, another errno, or 0. It runs at once unless the server must be asked.
- */
-void root_guard(struct fs *fs, struct bytes path, void (*then)(void *data, int error), void *data);
+bool root_acl_shows_link(const struct cache *cache, const struct zk_get_acl_response *response);
 
 #endif

@@ -46,20 +46,21 @@ static bool is_in_walk(const struct fs *fs, const struct node *dir)
 {
 	const struct ahead *ahead = &fs->ahead;
 
-	return dir && dir->kind == NODE_DIR && dir->listed_ms > 0 &&
-	       dir->listed_ms >= ahead->began_ms &&
+	return dir && dir->kind == NODE_DIR && dir->names.listed_ms > 0 &&
+	       dir->names.listed_ms >= ahead->began_ms &&
 	       loop_now_ms(fs->loop) - ahead->stepped_ms <= WALK_PAUSE_MS;
 }
 
 static bool parent_is_in_walk(const struct fs *fs, struct bytes path)
 {
-	return !fs_is_root(fs, path) && is_in_walk(fs, node_of_path(fs, zk_path_parent(path)));
+	return !fs_is_root(fs, path) &&
+	       is_in_walk(fs, node_of_path(fs->nodes, zk_path_parent(path)));
 }
 
 /* A program that comes back to the same file again and again is not walking. */
 static bool is_first_visit(const struct fs *fs, const struct node *dir, msec_t *visited_ms)
 {
-	if (*visited_ms >= dir->listed_ms)
+	if (*visited_ms >= dir->names.listed_ms)
 		return false;
 	*visited_ms = loop_now_ms(fs->loop);
 	return true;
@@ -82,7 +83,7 @@ static void step(struct fs *fs, unsigned credit)
 /* About how many entries the cache holds. */
 static size_t capacity_count(const struct fs *fs)
 {
-	return fs->znodes.unpinned_max / sizeof(struct znode);
+	return fs->cache->unpinned_max / sizeof(struct znode);
 }
 
 static bool is_worth_reading(const struct znode *znode)
@@ -93,7 +94,7 @@ static bool is_worth_reading(const struct znode *znode)
 /* Whether the last answer was NOAUTH or NONODE, neither of which is cached. */
 static bool is_out_of_reach(const struct znode *znode)
 {
-	return znode->refused || (!znode->exists && znode->checked_ms > 0);
+	return znode->refused || (!znode->exists && znode->trust.checked_ms > 0);
 }
 
 static void want(struct pass *pass, struct bytes path, bool is_value)
@@ -106,14 +107,14 @@ static void visit_children(struct pass *pass, const struct znode *dir, size_t at
 static void visit(struct pass *pass, struct bytes path)
 {
 	struct fs *fs = pass->fs;
-	const struct znode *znode = znode_peek_shown(fs, path);
+	const struct znode *znode = znode_peek_shown(fs_cache(fs), path);
 
 	pass->left--;
 	if (!znode) {
-		znode = znode_peek(fs, path);
+		znode = znode_peek(fs_cache(fs), path);
 		if (!znode || !is_out_of_reach(znode))
 			want(pass, path, false);
-	} else if (znode_is_shown_as_dir(fs, znode)) {
+	} else if (znode_is_shown_as_dir(fs->cache, znode)) {
 		visit_children(pass, znode, 0);
 	} else if (fs->ahead.value_steps > 0 && is_worth_reading(znode)) {
 		pass->size += (size_t)znode->stat.data_length;
@@ -125,7 +126,7 @@ static void visit(struct pass *pass, struct bytes path)
 static bool is_full(const struct pass *pass)
 {
 	return pass->left == 0 || pass->size >= AHEAD_WINDOW_SIZE_MAX ||
-	       pass->size >= pass->fs->znodes.unpinned_max / CACHE_SHARE;
+	       pass->size >= pass->fs->cache->unpinned_max / CACHE_SHARE;
 }
 
 /* The list may be outdated: it is only a hint. */
@@ -152,7 +153,7 @@ static void visit_children(struct pass *pass, const struct znode *dir, size_t at
  */
 static void visit_siblings(struct pass *pass, struct bytes path)
 {
-	const struct znode *dir = znode_peek(pass->fs, zk_path_parent(path));
+	const struct znode *dir = znode_peek(fs_cache(pass->fs), zk_path_parent(path));
 	struct bytes own = zk_path_name(path);
 	struct bytes name;
 
@@ -185,7 +186,7 @@ static void on_answer(void *data, int32_t code, int error, struct znode *znode)
 
 static bool has_idle_server(const struct fs *fs)
 {
-	return fs->session_live && !fs->closing &&
+	return fs->session.is_live && !fs->ending.closing &&
 	       zk_client_pending(client_session(fs->client)) < PENDING_MAX;
 }
 
@@ -198,7 +199,7 @@ static void run_pass(struct fs *fs)
 	if (++ahead->pass_count <= PASSES_MAX && has_idle_server(fs))
 		plan(&pass, bytes_of_text(ahead->first->path));
 	if (pass.count == 0) {
-		znode_unuse(fs, ahead->first);
+		znode_unuse(fs->cache, ahead->first);
 		ahead->first = NULL;
 	}
 	ahead->asking_count = (unsigned)pass.count;
@@ -223,9 +224,9 @@ static void miss(struct fs *fs, struct bytes path)
 
 	if (!earlier && ahead->credit < CREDIT_OF_NAME)
 		return;
-	ahead->first = znode_use(fs, path);
+	ahead->first = znode_use(fs_cache(fs), path);
 	if (earlier) {
-		znode_unuse(fs, earlier);
+		znode_unuse(fs->cache, earlier);
 		return;
 	}
 	ahead->window = (unsigned)(ahead->credit < window_max ? ahead->credit : window_max);
@@ -246,10 +247,10 @@ static void on_guessed(void *data, int32_t code, int error, struct znode *znode)
 
 static void guess_value(struct fs *fs, struct bytes path)
 {
-	const struct znode *znode = znode_peek(fs, path);
+	const struct znode *znode = znode_peek(fs_cache(fs), path);
 	bool is_new = !znode || !znode->exists;
 
-	if (!fs->session_live || fs->ahead.unused_size >= UNUSED_SIZE_MAX)
+	if (!fs->session.is_live || fs->ahead.unused_size >= UNUSED_SIZE_MAX)
 		return;
 	/* Of a znode that was seen before, only a value that was read and has changed is fetched.
 	 */
@@ -258,7 +259,7 @@ static void guess_value(struct fs *fs, struct bytes path)
 	znode_get(fs, path, ZNODE_DATA, on_guessed, fs);
 	/* The list tells the type. */
 	if (is_new)
-		znode_refresh(fs, path, ZNODE_CHILDREN);
+		znode_refresh(fs_cache(fs), path, ZNODE_CHILDREN);
 }
 
 /* ---- the steps of a program ---- */
@@ -273,7 +274,7 @@ static bool has_first_child(const struct fs *fs, const struct znode *dir)
 	if (!jute_strings_next(&dir->children, &at, &name))
 		return true;
 	path = zk_path_join(bytes_of_text(dir->path), name);
-	is_cached = znode_peek_shown(fs, bytes_of_text(path)) != NULL;
+	is_cached = znode_peek_shown(fs_cache(fs), bytes_of_text(path)) != NULL;
 	free(path);
 	return is_cached;
 }
@@ -299,22 +300,22 @@ void ahead_opendir(struct fs *fs, const struct znode *znode)
 
 void ahead_lookup(struct fs *fs, const struct node *dir, struct bytes path)
 {
-	bool is_cached = znode_peek_shown(fs, path) != NULL;
+	bool is_cached = znode_peek_shown(fs_cache(fs), path) != NULL;
 	struct znode *znode;
 
 	if (!is_cached)
 		guess_value(fs, path);
 	if (!is_in_walk(fs, dir))
 		return;
-	znode = znode_use(fs, path);
-	if (is_first_visit(fs, dir, &znode->looked_up_ms)) {
+	znode = znode_use(fs_cache(fs), path);
+	if (is_first_visit(fs, dir, &znode->walk.looked_up_ms)) {
 		if (!is_cached)
 			miss(fs, path);
 		step(fs, CREDIT_OF_NAME);
-		if (!is_cached || !znode_is_shown_as_dir(fs, znode))
+		if (!is_cached || !znode_is_shown_as_dir(fs->cache, znode))
 			fs->ahead.lookup_dirs = LOOKUP_DIRS;
 	}
-	znode_unuse(fs, znode);
+	znode_unuse(fs->cache, znode);
 }
 
 void ahead_open(struct fs *fs, const struct node *node)
@@ -327,14 +328,16 @@ void ahead_open(struct fs *fs, const struct node *node)
 
 	ahead->unused_size -= used < ahead->unused_size ? used : ahead->unused_size;
 	if (node->kind != NODE_FILE || !parent_is_in_walk(fs, path) ||
-	    !is_first_visit(fs, node_of_path(fs, zk_path_parent(path)), &znode->opened_ms))
+	    !is_first_visit(fs, node_of_path(fs->nodes, zk_path_parent(path)),
+			    &znode->walk.opened_ms))
 		return;
 	step(fs, CREDIT_OF_NAME);
 	ahead->value_steps = VALUE_STEPS;
 	/* One file of one listed directory is no reason to read the others. */
 	if (!follows_open && !parent_is_in_walk(fs, zk_path_parent(path)))
 		return;
-	if (is_worth_reading(znode) && !(znode_is_fresh(fs, znode) && (znode->known & ZNODE_DATA)))
+	if (is_worth_reading(znode) &&
+	    !(znode_is_fresh(fs_cache(fs), znode) && (znode->known & ZNODE_DATA)))
 		miss(fs, path);
 }
 

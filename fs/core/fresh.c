@@ -7,12 +7,6 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
-/*
- * The kernel's cache ends this long before a lease. A program that calls only stat(2) then causes a
- * request in time for the renewal. Also, a lifetime starts only when the caller runs again.
- */
-enum { KERNEL_MARGIN_MS = 100 };
-
 struct waiting_answer {
 	struct list link;
 	zxid_t zxid;
@@ -48,7 +42,7 @@ msec_t fresh_limit_ms(const struct fs *fs, msec_t cache_ms)
 
 bool fresh_kernel_may_have_names(const struct fs *fs)
 {
-	return fresh_now_ms() < fs->fresh.cached_until_ms;
+	return fresh_now_ms() < fs->nodes->named_until_ms;
 }
 
 msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms)
@@ -84,11 +78,6 @@ static void give_overdue(struct fs *fs, struct waiting_answer *answer, bool has_
 	give(answer);
 }
 
-static void on_timer(uv_timer_t *timer)
-{
-	/* The hook runs in this turn. */
-}
-
 static void on_turn(struct loop_hook *hook)
 {
 	struct fs *fs = list_item(hook, struct fs, fresh.hook);
@@ -104,7 +93,7 @@ static void on_turn(struct loop_hook *hook)
 		} else if (left_ms <= 0) {
 			give_overdue(fs, answer, has_same_history);
 		} else {
-			(void)uv_timer_start(fs->fresh.timer, on_timer, (uint64_t)left_ms, 1);
+			(void)uv_timer_start(fs->fresh.timer, loop_wake, (uint64_t)left_ms, 1);
 			return;
 		}
 		loop_again(fs->loop);

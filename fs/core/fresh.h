@@ -9,9 +9,6 @@
 
 struct fs;
 
-/* A write relies for so long on an answer whose change the server would not report. */
-enum { FRESH_PROOF_MS = 200 };
-
 /*
  * Once the call that commits a write has returned, no later call on any mount misses it. The
  * protocol is that of src/zk/read_lease.h, and these modules are the mount's part of it:
@@ -28,11 +25,10 @@ struct fresh {
 	bool has_limits;   /* It has sent a note with them. */
 	struct zk_write_limits limits;
 	msec_t synced_ms;           /* loop time of the last sync for a lease or for the limits */
-	uint64_t synced_connection; /* fs->connection_count at that time */
+	uint64_t synced_connection; /* fs->session.connection_count at that time */
 	bool has_ended;             /* The session is being closed, which gives the lease back. */
-	bool is_declining;      /* The session will move, so it syncs without asking for a lease. */
-	msec_t cached_until_ms; /* The kernel may have names from a lease until then. */
-	struct list answers;    /* They wait for the barrier, oldest first. */
+	bool is_declining;   /* The session will move, so it syncs without asking for a lease. */
+	struct list answers; /* They wait for the barrier, oldest first. */
 	struct loop_hook hook;
 	uv_timer_t *timer;
 	uint64_t wait_count;    /* of the requests that have waited for a sync */

@@ -6,57 +6,70 @@
 #define FUSE_USE_VERSION 312
 #include <fuse_lowlevel.h>
 
-#include "fs/base/budget.h"
-#include "fs/base/incidents.h"
-#include "fs/cache/znode.h"
+#include "fs/base/times.h"
 #include "fs/core/ahead.h"
+#include "fs/core/budget.h"
+#include "fs/core/fetch.h"
 #include "fs/core/fresh.h"
 #include "fs/core/identity.h"
+#include "fs/core/incidents.h"
 #include "fs/core/own_grants.h"
+#include "fs/host/caller_mounts.h"
 #include "fs/host/options.h"
 #include "fs/inode/node.h"
 #include "fs/inode/predecessor.h"
 #include "fs/inode/retry.h"
-#include "fs/request/confine.h"
 #include "src/base/buf.h"
 #include "src/base/bytes.h"
 #include "src/client/client.h"
 #include "src/zk/zxid.h"
+
+/* The log names that many different links within a period (fs/request/confine.h). */
+enum { CONFINE_LOGGED_MAX = 10, CONFINE_PERIOD_MS = 10 * 60 * 1000 };
 
 /*
  * A mount: a FUSE daemon that shows the znodes of an ensemble as files and
  * directories. All of it runs on one thread, the loop's; the two helpers that may
  * block on the kernel (fs/host/invalidator.h, fs/events/notifier.h) are processes.
  *
- *	kernel --- mount.c --- ops.c ---+--- namespace.c attr.c dir.c xattr.c   names
- *	                                +--- file.c commit.c                    values
- *	                                +--- virtual.c                          .zkfs/
- *	                                         |
- *	                                      znode.c     what is known of znodes
- *	                                      znode_shown.c, and how they are shown
- *	                                         |
- *	server --- src/client ------------------+
- *	              | watch events
- *	              +--- change.c --- inject.c --- notifier, inval --- kernel
+ *	kernel ---> ops.c ---> session/gate ---> names, file, lock, past ---> request ---> kernel
+ *	                                           |           ^
+ *	                                 questions |           | answers
+ *	                                           v           |
+ *	server <--------> core/fetch <--------> cache ---> session/drain
+ *	   |                                       ^           | records of changes
+ *	   |                                       |           v
+ *	   +--- watch events ---> mount.c ------> events <-----+
+ *	                                           |
+ *	                                           +---> notifier, core/inval ---> kernel
  *
- * The way of `echo x > f`, for a file that is there:
+ * A folder calls only those below it in this table. What a lower one has to say goes to a `then`
+ * of its caller, or waits for fs/session/drain.h.
  *
- *	LOOKUP     gate.c          waits for a read lease, unless the mount has one
- *	           namespace.c     what znode.c knows of f, or asks the server
- *	OPEN       open.c          whether f may be written to; a handle without a value
- *	WRITE      admit.c         asks the server only if that may refuse the value
- *	           file.c          into the draft of the handle, in content.c
- *	FLUSH      file.c          by who opened the file, says opener.c: so it is committed,
- *	           commit_send.c   by one setData, which src/client sends
- *	reply      commit_send.c   znode.c has the new Stat, change.c takes the event for our own,
- *	           fresh.c         and close(2) returns when no other mount can miss the write
- *	RELEASE    commit.c        nothing is left to do
+ *	fs         the start and end of a mount, the table of FUSE operations, the files of .zkfs
+ *	server     a node's own zkfsd, as a child process. It uses only host and base
+ *	session    the gate of reads, and what the mount does about lost, silent or better servers
+ *	names      directories, lookups, mv, rm, links, stat and chmod, extended attributes
+ *	past       .zkfs/at, .zkfs/since and .zkfs/stale
+ *	lock       flock and fcntl locks that hold across machines
+ *	file       open, read, write and close; when and how writes are committed
+ *	events     the changes of others: what the kernel must drop, and their inotify events
+ *	request    one FUSE request: its caller, its wait, its answer, and the attributes in that
+ *	handle     the state of open files: their drafts, their openers, and who sees what
+ *	modes      how modes and ACLs are stored, inherited and narrowed
+ *	core       struct fs; it connects cache and inodes to the client, the clock and the kernel
+ *	inode      the inodes that the kernel holds. It knows neither FUSE nor the client
+ *	cache      what is known of znodes, as a step function. Pure
+ *	host       the machine: /proc, helper processes, mount points, the command line
+ *	base       names, values, attributes, the options, and times.h with the times. Pure
+ *
+ * A part of struct fs, node or znode names its owner, and nobody else writes to it.
  *
  * Rules that hold everywhere:
  *  1. A FUSE request is answered exactly once, through fs/request/request.h.
  *  2. No callback of the client and no FUSE handler ever blocks or takes a
  *     lock of our own mount; that is for the invalidator and the notifier.
- *  3. What a server reply or a watch event says is stored (znode.h) before
+ *  3. What a server reply or a watch event says is stored (fs/cache) before
  *     anybody is told of it: a racing LOOKUP must see the new state.
  *  4. A znode path is the server's full path, the chroot included. Only
  *     fs/base/name.h knows how names are shown.
@@ -86,80 +99,110 @@
  *	           Announced is what they have been told up to now
  *	reveal     to move a file that was created in a mode directory to its real name,
  *	           in the kernel's eyes
- *
- * src/README says what each folder is for, and each file begins with its own purpose.
  */
 struct fs {
 	const struct fs_options *options;
+	const char *root_path; /* the chroot; "/" where there is none */
 	struct loop *loop;
 	struct fuse_session *fuse;
-	struct client *client; /* src/client: the session, run over the loop */
-	struct znode_cache znodes;
+	struct client *client; /* NULL once the mount has ended */
+	struct cache *cache;   /* see fs_cache */
+	struct node_table *nodes;
 	struct ahead ahead;
-	struct confinement confinement;
 	struct fresh fresh;
-	struct incidents incidents;
-	struct node_table nodes;
-	struct predecessors predecessors;
 	struct identity identity;
-	struct own_grants own_grants;
-	struct files *files;           /* open files: fs/file/file.h */
-	struct admission *admission;   /* fs/file/admit.h */
-	struct contenders *contenders; /* for locks: fs/lock/contender.h */
-	struct scopes *scopes;         /* fs/lock/scope.h; NULL until the first exclusive lock */
-	struct change *change;
-	struct inject *inject;
-	struct inval *inval;
-	struct recall *recall;
-	struct gate *gate;
-	struct virtual *virtual; /* state behind .zkfs/ */
-	struct past *past;       /* .zkfs/at, since and stale: fs/past/past.h */
-	/* What requests need of fs/events/inject.h: inject_pump and inject_is_behind. */
-	void (*on_unlocked)(struct fs *fs);
-	bool (*is_behind)(const struct fs *fs, const struct node *dir);
-	/* A lookup is the first to find that a live node has another type: raise that. Or NULL. */
-	void (*on_retyped)(struct fs *fs, struct node *node);
-	/* A node is about to be detached. Or NULL. */
-	void (*on_detaching)(struct fs *fs, struct node *node);
-	/* The attached node of a file or directory is about to be freed. Or NULL. */
-	void (*on_forgetting)(struct fs *fs, const struct forgotten_node *node);
-	/* A node is about to be made for a znode that has none. Or NULL. */
-	void (*on_new_node)(struct fs *fs, const struct znode *znode);
-	/* It appends the lines of .zkfs/status that only fs/mount.c knows; or NULL. */
-	void (*print_status)(const struct fs *fs, struct buf *buf);
-	const char *root_path;        /* the chroot; "/" where there is none */
-	struct list requests;         /* struct request, unanswered, oldest first */
-	struct trace *trace;          /* of the request that is being dispatched, or NULL */
-	struct list streams;          /* the open directories: fs/names/dir.h */
-	struct budget budget;         /* of open files */
-	struct retries retries;       /* of system calls that were ESTALE */
-	struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
-	zxid_t former_link_czxid;     /* see fs/cache/root.h; or 0 */
-	dev_t device;                 /* of the mounted file system; 0: unknown */
-	uint64_t connection_count;    /* how often session_live has become true */
-	bool session_live;            /* a session is established and its connection is up */
-	bool root_is_missing;         /* another client has deleted the chroot */
-	bool root_is_link;            /* it has put a symbolic link there: fs/cache/root.h */
-	bool is_read_only;            /* by the option ro, or a remount */
-	bool is_stale;     /* there is no server, and reads show old data: fs/session/stale.h */
-	bool lacks_quorum; /* it is stale, and changes fail instead of waiting */
-	bool standby_live; /* it is stale, and a server answers reads */
-	bool is_cut_off;   /* a node reaches no quorum, with or without that option */
-	bool syncs_by_txn; /* the server of this connection does not confirm a sync: fs/file/sync.h
-			    */
-	bool is_stopping;  /* the mount leases no more locks: fs/session/ending.h */
-	msec_t stop_ms;    /* since when */
-	bool closing;      /* the mount accepts no more writes or locks */
-	bool warned_of_inheritance; /* of an ACL with masked digests */
-	bool warned_of_skip; /* of a time or mode that an ACL refuses: fs/modes/attr_store.h */
-	bool warned_of_link; /* that it fails without the option link=copy */
-	const char *callers_fault; /* what /proc fails to tell of writers; NULL: nothing */
-	uint64_t wait_max_ms;      /* the longest that the kernel lets a request take; 0: any */
+	struct budget budget;
+	struct incidents incidents;
+	struct files *files; /* fs/file/handle.h */
+	struct past *past;   /* fs/past/past.h */
+	struct gate *gate;   /* fs/session/gate.h */
+
+	struct { /* owner: fs */
+		struct inval *inval;
+		dev_t device;         /* of the mounted file system; 0: unknown */
+		uint64_t wait_max_ms; /* the longest that the kernel lets a request take; 0: any */
+		bool is_read_only;    /* by the option ro, or a remount */
+	} kernel;
+
+	struct { /* owner: fs/mount.c */
+		struct own_grants grants;
+		struct tls_context *word_tls; /* for four-letter words; NULL: without TLS */
+		uint64_t connection_count;    /* how often is_live has become true */
+		bool is_live; /* a session is established and its connection is up */
+	} session;
+
+	struct {                   /* owner: fs/session/stale.c */
+		bool is_stale;     /* there is no server, and reads show old data */
+		bool lacks_quorum; /* it is stale, and changes fail instead of waiting */
+		bool standby_live; /* it is stale, and a server answers reads */
+		bool is_cut_off;   /* a node reaches no quorum, with or without the option stale */
+	} outage;
+
+	struct {                  /* owner: fs/session/ending.c */
+		bool is_stopping; /* the mount leases no more locks */
+		msec_t stop_ms;   /* since when */
+		bool closing;     /* the mount accepts no more writes or locks */
+	} ending;
+
+	struct {                        /* owner: fs/request */
+		struct list all;        /* struct request, unanswered, oldest first */
+		struct retries retries; /* of system calls that were ESTALE */
+		struct confinement {    /* see fs/request/confine.h */
+			struct caller_mounts mounts;
+			uint64_t logged[CONFINE_LOGGED_MAX]; /* hashes of paths */
+			unsigned logged_count;
+			msec_t logged_until_ms;
+		} confinement;
+	} requests;
+
+	struct { /* owner: fs/events */
+		struct change *change;
+		struct compare *compare;
+		struct inject *inject;
+		struct recall *recall;
+		struct node *move_target; /* the to_dir of the command that is with the notifier */
+		struct list audiences;    /* the readers of .zkfs/events */
+		uint64_t count;           /* of audience_tell */
+		bool root_is_missing;     /* another client has deleted the chroot */
+		bool root_is_link;        /* it has put a symbolic link there: fs/cache/root.h */
+	} events;
+
+	struct { /* owner: fs/lock */
+		struct contenders *contenders;
+		struct scopes *scopes; /* NULL until the first exclusive lock */
+	} locks;
+
+	struct {                         /* owner: fs/names */
+		struct virtual *virtual; /* .zkfs/ */
+		struct list streams;     /* the open directories */
+		struct predecessors predecessors;
+		struct {
+			unsigned count;
+			msec_t until_ms;
+		} edit_warnings;
+	} names;
+
+	/* What one layer leaves for another. The flags are for fs/session/drain.h. */
 	struct {
-		unsigned count;
-		msec_t until_ms;
-	} edit_warnings; /* see fs/names/edit_warn.h */
+		struct trace *trace; /* of the request that is being dispatched, or NULL */
+		bool may_inject;     /* a command was queued, or what held one up has ended */
+		bool has_lost_lock;  /* the znode of a held lock was deleted */
+		bool is_draining;
+	} handoff;
+
+	/* These are logged once. */
+	struct {
+		bool of_inheritance; /* of an ACL with masked digests */
+		bool of_skip;        /* of a time or mode that an ACL refuses */
+		bool of_link;        /* that it fails without the option link=copy */
+	} warned;
 };
+
+/*
+ * Return the cache for a step, with the time and the state of the session. Calls that depend on
+ * neither, such as znode_unuse, may take fs->cache.
+ */
+struct cache *fs_cache(const struct fs *fs);
 
 /* Return jute.maxbuffer: that of the option, or else that of the server. */
 static inline size_t fs_request_size_max(const struct fs *fs)

@@ -120,8 +120,8 @@ void identity_ask(struct fs *fs)
 		zk_request_who_am_i(&request);
 	request.connection_bound = true;
 	/* After a failure, the next connection asks again. */
-	(void)client_submit(fs->client, &request, has_digest ? on_digest_probed : on_who_am_i,
-			    &fs->identity, NULL);
+	(void)fetch_submit(fs, &request, has_digest ? on_digest_probed : on_who_am_i, &fs->identity,
+			   NULL);
 }
 
 /* ---- the session in an ACL ---- */

@@ -60,10 +60,10 @@ static void free_jobs(struct inval *inval, const struct list *end)
  */
 static bool must_wait(const struct fs *fs, const struct job *job)
 {
-	const struct node *dir = node_find(fs, job->parent_nodeid);
+	const struct node *dir = node_find(fs->nodes, job->parent_nodeid);
 	msec_t progress_ms = zk_client_last_progress(client_session(fs->client));
 
-	return dir && dir->locked_dir > 0 &&
+	return dir && dir->locked.dir > 0 &&
 	       loop_now_ms(fs->loop) - progress_ms >= INVAL_SILENCE_MS;
 }
 
@@ -173,64 +173,90 @@ void inval_free(struct inval *inval)
 		helper_dismiss(inval->invalidator);
 }
 
+void inval_note_cached(struct fs *fs, struct node *node)
+{
+	if (!list_is_linked(&node->cached.link))
+		list_append(&fs->nodes->cached, &node->cached.link);
+}
+
+void inval_note_lifetime(struct node *node, msec_t until_ms)
+{
+	node->cached.until_ms = until_ms;
+}
+
+void inval_note_expired(struct node *node)
+{
+	list_remove(&node->cached.link);
+}
+
 /* False: the kernel has not processed the reply that creates this inode yet. */
 static bool inval_attrs(struct fs *fs, uint64_t nodeid)
 {
 	/* Offset -1 means the attributes only. */
-	return !fs->inval || fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0) == 0;
+	return !fs->kernel.inval || fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, -1, 0) == 0;
 }
 
 /* The node stays in a list, so it is also invalidated again by its next change. */
 static void note_unsettled(struct fs *fs, struct node *node)
 {
-	list_remove(&node->cached_link);
-	list_append(&fs->nodes.unsettled, &node->cached_link);
+	list_remove(&node->cached.link);
+	list_append(&fs->nodes->unsettled, &node->cached.link);
 }
 
 void inval_inode(struct fs *fs, uint64_t nodeid)
 {
-	struct node *node = node_find(fs, nodeid);
+	struct node *node = node_find(fs->nodes, nodeid);
 
 	if (!node)
 		(void)inval_attrs(fs, nodeid);
-	else if (list_is_linked(&node->cached_link) && !inval_cached(fs, node))
+	else if (list_is_linked(&node->cached.link) && !inval_cached(fs, node))
 		note_unsettled(fs, node);
+}
+
+void inval_path(struct fs *fs, struct bytes path)
+{
+	const struct node *nodes[] = {node_of_path(fs->nodes, path),
+				      node_of_key(fs->nodes, NODE_DATA, path, NULL)};
+
+	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++)
+		if (nodes[i])
+			inval_inode(fs, nodes[i]->nodeid);
 }
 
 bool inval_cached(struct fs *fs, struct node *node)
 {
-	node->cached_until_ms = 0;
-	if (list_is_linked(&node->cached_link) && !inval_attrs(fs, node->nodeid) &&
-	    node->lookup_count > 0)
+	node->cached.until_ms = 0;
+	if (list_is_linked(&node->cached.link) && !inval_attrs(fs, node->nodeid) &&
+	    node->slot.lookup_count > 0)
 		return false;
-	list_remove(&node->cached_link);
+	list_remove(&node->cached.link);
 	return true;
 }
 
 void inval_all_inodes_soon(struct fs *fs)
 {
-	list_splice(&fs->nodes.outdated, &fs->nodes.cached);
-	list_splice(&fs->nodes.outdated, &fs->nodes.unsettled);
+	list_splice(&fs->nodes->outdated, &fs->nodes->cached);
+	list_splice(&fs->nodes->outdated, &fs->nodes->unsettled);
 }
 
 bool inval_settle(struct fs *fs)
 {
-	list_for_each_safe (&fs->nodes.unsettled, at)
-		(void)inval_cached(fs, list_item(at, struct node, cached_link)); /* or it stays */
-	return list_is_empty(&fs->nodes.unsettled);
+	list_for_each_safe (&fs->nodes->unsettled, at)
+		(void)inval_cached(fs, list_item(at, struct node, cached.link)); /* or it stays */
+	return list_is_empty(&fs->nodes->unsettled);
 }
 
 bool inval_continue(struct fs *fs)
 {
 	struct list *at;
 
-	for (int i = 0; i < NODE_SLICE_COUNT && (at = list_first(&fs->nodes.outdated)); i++) {
-		struct node *node = list_item(at, struct node, cached_link);
+	for (int i = 0; i < NODE_SLICE_COUNT && (at = list_first(&fs->nodes->outdated)); i++) {
+		struct node *node = list_item(at, struct node, cached.link);
 
 		if (!inval_cached(fs, node))
 			note_unsettled(fs, node);
 	}
-	return !list_is_empty(&fs->nodes.outdated);
+	return !list_is_empty(&fs->nodes->outdated);
 }
 
 void inval_all_inodes(struct fs *fs)
@@ -242,19 +268,19 @@ void inval_all_inodes(struct fs *fs)
 
 bool inval_can_prune(const struct fs *fs)
 {
-	return fs->inval && fs->inval->can_prune;
+	return fs->kernel.inval && fs->kernel.inval->can_prune;
 }
 
 void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count)
 {
 	/* After a failure, the kernel keeps the inodes until it needs their memory. */
 	if (inval_can_prune(fs))
-		(void)prune(fs->inval->device, nodeids, count);
+		(void)prune(fs->kernel.inval->device, nodeids, count);
 }
 
 void inval_pages(struct fs *fs, uint64_t nodeid)
 {
-	if (fs->inval)
+	if (fs->kernel.inval)
 		(void)fuse_lowlevel_notify_inval_inode(fs->fuse, nodeid, 0, 0);
 }
 
@@ -264,7 +290,7 @@ void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value)
 	struct fuse_bufvec last = FUSE_BUFVEC_INIT(1);
 	uint8_t byte;
 
-	if (!fs->inval || bytes_size(value) == 0)
+	if (!fs->kernel.inval || bytes_size(value) == 0)
 		return;
 	byte = ((const uint8_t *)value.data)[value.size - 1];
 	last.buf[0].mem = &byte;
@@ -274,7 +300,7 @@ void inval_size(struct fs *fs, uint64_t nodeid, struct bytes value)
 
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
-	struct inval *inval = fs->inval;
+	struct inval *inval = fs->kernel.inval;
 	struct job *job;
 
 	if (!inval || !inval->invalidator ||
@@ -290,10 +316,10 @@ void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 
 uint64_t inval_queued_count(const struct fs *fs)
 {
-	return fs->inval ? fs->inval->queued_count : 0;
+	return fs->kernel.inval ? fs->kernel.inval->queued_count : 0;
 }
 
 uint64_t inval_done_count(const struct fs *fs)
 {
-	return fs->inval ? fs->inval->done_count : UINT64_MAX;
+	return fs->kernel.inval ? fs->kernel.inval->done_count : UINT64_MAX;
 }

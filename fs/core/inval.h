@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "src/base/bytes.h"
+#include "src/base/msec.h"
 
 struct fs;
 struct helper;
@@ -25,12 +26,21 @@ struct inval *inval_new(struct fs *fs, struct helper *invalidator);
 /* This also dismisses the invalidator. NULL is fine. */
 void inval_free(struct inval *inval);
 
+/* The kernel may cache the attributes that it is about to get. */
+void inval_note_cached(struct fs *fs, struct node *node);
+/* It needs no request for stat until that loop time. */
+void inval_note_lifetime(struct node *node, msec_t until_ms);
+/* Its attributes have ended by themselves. */
+void inval_note_expired(struct node *node);
+
 /*
  * These two skip an inode whose attributes are not cached. The kernel would discard the reply to a
  * GETATTR in flight, and check its caller against the old mode.
  */
 void inval_inode(struct fs *fs, uint64_t nodeid);
 void inval_all_inodes(struct fs *fs);
+/* The same for the file or directory at path, and for its .data. */
+void inval_path(struct fs *fs, struct bytes path);
 /* The same over the next turns of the loop, which call inval_continue until it is false. */
 void inval_all_inodes_soon(struct fs *fs);
 bool inval_continue(struct fs *fs);
@@ -58,6 +68,12 @@ void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown);
 enum { INVAL_PRUNE_COUNT_MAX = 512 };
 void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count);
 bool inval_can_prune(const struct fs *fs);
+
+/* In node_age.c. Each call does one slice of the work, and true asks for another. */
+/* Free the abandoned nodes, and make the oldest recent ones idle. */
+bool node_table_age(struct fs *fs, size_t recent_count_max);
+/* Ask the kernel to forget the oldest idle nodes. */
+bool node_table_prune(struct fs *fs);
 
 /* The number of names that have been queued, and the number of those that are done. */
 uint64_t inval_queued_count(const struct fs *fs);

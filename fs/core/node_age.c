@@ -1,7 +1,6 @@
 /* How nodes age: from recent to idle, and from idle to pruned. See fs/inode/node.h. */
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
-#include "fs/inode/node_impl.h"
 
 static struct node_slot *first_slot(const struct list *slots)
 {
@@ -10,28 +9,27 @@ static struct node_slot *first_slot(const struct list *slots)
 
 static void age_oldest(struct fs *fs)
 {
-	struct node_table *table = &fs->nodes;
-	struct node *node = node_of_full_slot(first_slot(&table->recent));
+	struct node *node = node_of_full_slot(first_slot(&fs->nodes->recent));
 
-	node_leave_age(fs, node);
+	node_leave_age(fs->nodes, node);
 	if (node->hold_count > 0)
 		return; /* node_drop makes it recent again */
 	/* No bare node has attributes in the kernel, so a sync has few to invalidate. */
 	if (!inval_cached(fs, node))
-		node_note_use(fs, node);
-	else if (!node_strip(fs, node))
-		list_append(&table->idle, &node->slot.age);
+		node_note_use(fs->nodes, node);
+	else
+		node_make_idle(fs->nodes, node);
 }
 
 bool node_table_age(struct fs *fs, size_t recent_count_max)
 {
-	struct node_table *table = &fs->nodes;
+	struct node_table *table = fs->nodes;
 	size_t count = table->recent_count;
 	struct node_slot *slot;
 
 	for (int i = 0; i < NODE_SLICE_COUNT && (slot = first_slot(&table->abandoned)); i++) {
 		list_remove(&slot->age);
-		node_forget_id(fs, node_slot_id(slot), 0);
+		node_forget_id(fs->nodes, node_slot_id(slot), 0);
 	}
 	for (int i = 0; i < NODE_SLICE_COUNT && table->recent_count > recent_count_max; i++)
 		age_oldest(fs);
@@ -45,7 +43,7 @@ bool node_table_prune(struct fs *fs)
 	struct node_slot *slot;
 	size_t count = 0;
 
-	while (count < INVAL_PRUNE_COUNT_MAX && (slot = first_slot(&fs->nodes.idle))) {
+	while (count < INVAL_PRUNE_COUNT_MAX && (slot = first_slot(&fs->nodes->idle))) {
 		list_remove(&slot->age);
 		nodeids[count++] = node_slot_id(slot);
 	}

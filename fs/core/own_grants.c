@@ -25,7 +25,7 @@ static struct zk_grants *read_rows(const struct zk_reply *reply)
 
 bool own_grants_take(struct fs *fs, const struct zk_reply *reply)
 {
-	struct own_grants *grants = &fs->own_grants;
+	struct own_grants *grants = &fs->session.grants;
 	struct zk_grants *rows;
 	bool has_changed;
 
@@ -44,6 +44,6 @@ bool own_grants_take(struct fs *fs, const struct zk_reply *reply)
 
 enum zk_right own_grants_at(const struct fs *fs, struct bytes path)
 {
-	return fs->own_grants.rows ? zk_grants_greatest_right(fs->own_grants.rows, path)
-				   : ZK_RIGHT_ADMIN;
+	return fs->session.grants.rows ? zk_grants_greatest_right(fs->session.grants.rows, path)
+				       : ZK_RIGHT_ADMIN;
 }

@@ -8,6 +8,7 @@
 #include "fs/cache/root.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/events/audience.h"
 #include "fs/events/compare.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
@@ -15,16 +16,9 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
+#include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
-
-struct held_event {
-	struct list link;
-	enum zk_event_type type;
-	bool is_difference;
-	char *path;        /* the own write's, maybe with a sequence behind it */
-	struct node *node; /* what was at path when the event came; held; or NULL */
-};
 
 /* ---- the cache ---- */
 
@@ -33,14 +27,15 @@ static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
 	switch (type) {
 	case ZK_EVENT_NODE_CREATED:
 	case ZK_EVENT_NODE_DELETED:
-		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
-		znode_listed_anew(fs, path);
+		znode_forget(fs_cache(fs), path,
+			     ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
+		znode_listed_anew(fs_cache(fs), path);
 		break;
 	case ZK_EVENT_NODE_DATA_CHANGED:
-		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+		znode_forget(fs_cache(fs), path, ZNODE_STAT | ZNODE_DATA);
 		break;
 	case ZK_EVENT_NODE_CHILDREN_CHANGED:
-		znode_forget(fs, path, ZNODE_STAT | ZNODE_CHILDREN);
+		znode_forget(fs_cache(fs), path, ZNODE_STAT | ZNODE_CHILDREN);
 		break;
 	default:
 		break;
@@ -51,16 +46,17 @@ static void forget(struct fs *fs, enum zk_event_type type, struct bytes path)
 
 void change_own_begin(struct fs *fs, enum zk_event_type kind, struct bytes path)
 {
-	struct node *node = kind == ZK_EVENT_NODE_DATA_CHANGED ? node_of_path(fs, path) : NULL;
-	struct own *own = change_own_find(fs->change, path);
+	struct node *node =
+		kind == ZK_EVENT_NODE_DATA_CHANGED ? node_of_path(fs->nodes, path) : NULL;
+	struct own *own = change_own_find(fs->events.change, path);
 
 	if (node && node_is_dir(node))
-		node->has_own_data = true;
+		node->events.has_own_data = true;
 	if (!own) {
 		own = mem_zalloc(sizeof(*own));
 		own->path = bytes_dup(path);
 		list_init(&own->held);
-		map_insert(&fs->change->own, &own->by_path, bytes_of_text(own->path));
+		map_insert(&fs->events.change->own, &own->by_path, bytes_of_text(own->path));
 	}
 	own->in_flight++;
 }
@@ -68,15 +64,9 @@ void change_own_begin(struct fs *fs, enum zk_event_type kind, struct bytes path)
 static void held_free(struct fs *fs, struct held_event *held)
 {
 	list_remove(&held->link);
-	if (held->node)
-		node_drop(fs, held->node);
+	node_drop(fs->nodes, held->node);
 	free(held->path);
 	free(held);
-}
-
-static bool is_held(const struct held_event *held, enum zk_event_type type, struct bytes path)
-{
-	return held->type == type && bytes_equal_text(path, held->path);
 }
 
 /* The own write's event was sent right before the reply, so it is the last one of its kind. */
@@ -86,7 +76,7 @@ static void drop_own_event(struct fs *fs, struct own *own, enum zk_event_type ki
 	for (struct list *at = own->held.prev; at != &own->held; at = at->prev) {
 		struct held_event *held = list_item(at, struct held_event, link);
 
-		if (held->is_difference || !is_held(held, kind, path))
+		if (held->is_difference || !held_event_is(held, kind, path))
 			continue;
 		held_free(fs, held);
 		return;
@@ -100,7 +90,7 @@ static void drop_differences(struct fs *fs, struct own *own, enum zk_event_type 
 	list_for_each_safe (&own->held, at) {
 		struct held_event *held = list_item(at, struct held_event, link);
 
-		if (held->is_difference && is_held(held, kind, path))
+		if (held->is_difference && held_event_is(held, kind, path))
 			held_free(fs, held);
 	}
 }
@@ -113,7 +103,7 @@ static struct node *held_node(const struct held_event *held)
 
 static void take_event(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
 {
-	compare_told(fs->change->compare, type, path);
+	compare_told(fs->events.compare, type, path);
 	change_raise(fs, type, path, node);
 }
 
@@ -122,7 +112,7 @@ static void own_end(struct fs *fs, struct own *own)
 	ASSERT(own->in_flight > 0);
 	if (--own->in_flight > 0)
 		return;
-	map_remove(&fs->change->own, &own->by_path);
+	map_remove(&fs->events.change->own, &own->by_path);
 	for (struct list *at; (at = list_first(&own->held));) {
 		struct held_event *held = list_item(at, struct held_event, link);
 
@@ -141,7 +131,7 @@ static void own_end(struct fs *fs, struct own *own)
 /* With emptydir, a directory can have become a file while a child of it was being made. */
 static void check_parent(struct fs *fs, struct bytes path)
 {
-	struct node *parent = node_of_key(fs, NODE_FILE, zk_path_parent(path), NULL);
+	struct node *parent = node_of_key(fs->nodes, NODE_FILE, zk_path_parent(path), NULL);
 
 	if (parent && !name_is_contender(zk_path_name(path)))
 		change_check_type(fs, parent);
@@ -152,7 +142,7 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 			  struct bytes path, zxid_t zxid)
 {
 	const struct zk_stat as_written = {.czxid = zxid, .mzxid = zxid};
-	const struct zk_stat *stat = znode_peek_stat(fs, path);
+	const struct zk_stat *stat = znode_peek_stat(fs_cache(fs), path);
 
 	if (!stat && zxid)
 		stat = &as_written;
@@ -161,11 +151,11 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 	if (kind == ZK_EVENT_NODE_CREATED)
 		change_move_forgotten(fs, path, stat ? stat->czxid : 0);
 	if (kind == ZK_EVENT_NODE_DELETED)
-		compare_drop_forgotten(fs->change->compare, path);
-	compare_own(fs->change->compare, kind, path, stat);
+		compare_drop_forgotten(fs->events.compare, path);
+	compare_own(fs->events.compare, kind, path, stat);
 	former_tell(fs, kind, path);
 	drop_differences(fs, own, kind, path);
-	if (fs->znodes.one_shot)
+	if (fs->cache->one_shot)
 		change_one_shot_own(fs, kind, path, stat);
 	else
 		drop_own_event(fs, own, kind, path);
@@ -175,55 +165,24 @@ static void own_succeeded(struct fs *fs, struct own *own, enum zk_event_type kin
 
 void change_own_end(struct fs *fs, enum zk_event_type kind, struct bytes path, bool succeeded)
 {
-	struct own *own = change_own_find(fs->change, path);
+	struct own *own = change_own_find(fs->events.change, path);
 
 	ASSERT(own);
 	if (succeeded)
 		own_succeeded(fs, own, kind, path, 0);
 	else if (kind == ZK_EVENT_NODE_CREATED)
-		listing_doubt(fs, path);
+		listing_doubt(fs_cache(fs), path);
 	own_end(fs, own);
 }
 
 void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path,
 		       struct bytes real_path, zxid_t zxid)
 {
-	struct own *own = change_own_find(fs->change, path);
+	struct own *own = change_own_find(fs->events.change, path);
 
 	ASSERT(own);
 	own_succeeded(fs, own, kind, real_path, zxid);
 	own_end(fs, own);
-}
-
-static struct held_event *held_new(struct fs *fs, enum zk_event_type type, struct bytes path)
-{
-	struct held_event *held = mem_zalloc(sizeof(*held));
-
-	list_init(&held->link);
-	held->type = type;
-	held->path = bytes_dup(path);
-	held->node = node_of_path(fs, path);
-	if (held->node)
-		node_hold(held->node);
-	return held;
-}
-
-/* A difference is not held if the same event is already. */
-static void hold_difference(struct fs *fs, struct own *own, enum zk_event_type type,
-			    struct bytes path)
-{
-	struct held_event *difference;
-
-	list_for_each (&own->held, at)
-		if (is_held(list_item(at, struct held_event, link), type, path))
-			return;
-	difference = held_new(fs, type, path);
-	difference->is_difference = true;
-	/* A DELETED without an event was missed, and so came before all events. */
-	if (type == ZK_EVENT_NODE_DELETED)
-		list_prepend(&own->held, &difference->link);
-	else
-		list_append(&own->held, &difference->link);
 }
 
 /*
@@ -252,12 +211,12 @@ static struct own *own_of_event(const struct change *change, enum zk_event_type 
 static void raise_noticed(struct fs *fs, const struct rename_marker *notice, struct bytes path)
 {
 	/* This comes first, because a bare node makes an entry when it is restored. */
-	struct node *node = node_of_path(fs, path);
-	struct znode *znode = znode_peek(fs, path);
+	struct node *node = node_of_path(fs->nodes, path);
+	struct znode *znode = znode_peek(fs_cache(fs), path);
 
 	/* The next ACL is not compared with the cached mode. */
 	if (znode && notice->session == NOTICE_OF_REMOVAL)
-		znode->attrs_czxid = 0;
+		znode_lend_attrs(znode, &znode->attrs, 0);
 	if (node && notice->session == NOTICE_OF_REMOVAL)
 		node->attrs.has &= ~(unsigned)ATTRS_MODE;
 	change_raise_attrs(fs, path);
@@ -273,16 +232,16 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 	if (fs_is_root(fs, path) || !notice_parse(path, &notice))
 		return false;
 	parent = zk_path_parent(path);
-	znode_noticed(fs, parent);
-	fs->change->notice_count++;
-	fs->change->target_hash = notice.source_hash;
-	fs->change->is_target_raised = false;
+	znode_noticed(fs_cache(fs), parent);
+	fs->events.change->notice_count++;
+	fs->events.change->target_hash = notice.source_hash;
+	fs->events.change->is_target_raised = false;
 	if (type != ZK_EVENT_NODE_CREATED ||
 	    notice.session == (uint64_t)zk_client_session_id(client_session(fs->client)))
 		return true;
 	if (notice.source_hash == rename_marker_hash(parent))
 		raise_noticed(fs, &notice, parent);
-	else if ((znode = znode_of_hash(fs, notice.source_hash)) &&
+	else if ((znode = znode_of_hash(fs->cache, notice.source_hash)) &&
 		 zk_path_is_within(bytes_of_text(znode->path), parent))
 		raise_noticed(fs, &notice, bytes_of_text(znode->path));
 	return true;
@@ -290,7 +249,7 @@ static bool take_notice(struct fs *fs, enum zk_event_type type, struct bytes pat
 
 uint64_t change_notice_count(const struct fs *fs)
 {
-	return fs->change->notice_count;
+	return fs->events.change->notice_count;
 }
 
 /*
@@ -318,137 +277,97 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 
 	if (bytes_is_null(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
 		return;
-	if (fs->znodes.one_shot) {
+	if (fs->cache->one_shot) {
 		change_one_shot_event(fs, type, path);
 		return;
 	}
-	compare_event(fs->change->compare, zxid);
+	compare_event(fs->events.compare, zxid);
 	if (type == ZK_EVENT_NODE_DELETED)
-		compare_drop_forgotten(fs->change->compare, path);
+		compare_drop_forgotten(fs->events.compare, path);
 	if ((type == ZK_EVENT_NODE_CREATED || type == ZK_EVENT_NODE_DELETED) &&
 	    !fs_is_root(fs, path))
-		listing_event(fs, path, type == ZK_EVENT_NODE_CREATED);
+		listing_event(fs_cache(fs), path, type == ZK_EVENT_NODE_CREATED);
 	if (take_notice(fs, type, path))
 		return;
 	forget(fs, type, path);
-	is_replaced = is_of_replacement(fs->change, type, path);
-	if (moves_event(fs->change->moves, type, path, zxid))
+	is_replaced = is_of_replacement(fs->events.change, type, path);
+	if (moves_event(fs->events.change->moves, type, path, zxid))
 		return;
-	change_tell_observer(fs, type, path, zxid);
-	own = own_of_event(fs->change, type, path);
+	audience_tell(fs, type, path, zxid);
+	own = own_of_event(fs->events.change, type, path);
 	if (is_replaced && type == ZK_EVENT_NODE_DELETED)
 		change_raise_replacement(fs, path);
 	else if (own && !is_replaced)
-		list_append(&own->held, &held_new(fs, type, path)->link);
+		list_append(&own->held, &held_event_new(fs, type, path)->link);
 	else if (!is_replaced)
-		take_event(fs, type, path, node_of_path(fs, path));
+		take_event(fs, type, path, node_of_path(fs->nodes, path));
 }
 
 /* ---- a lost connection ---- */
 
 void change_disconnected(struct fs *fs)
 {
-	fs->change->target_hash = 0;
-	compare_interrupted(fs->change->compare);
+	fs->events.change->target_hash = 0;
+	compare_interrupted(fs->events.compare);
 	/* Only attributes, which takes no lock; cached names end by their lifetimes. */
 	inval_all_inodes_soon(fs);
 }
 
-void change_went_back(struct fs *fs)
-{
-	compare_went_back(fs->change->compare);
-}
-
-void change_begins_at(struct fs *fs, zxid_t zxid)
-{
-	compare_from(fs->change->compare, zxid);
-}
-
 void change_compare_all(struct fs *fs)
 {
-	compare_begin(fs->change->compare, false);
+	compare_begin(fs->events.compare, false);
 	inject_resume(fs);
 }
 
 void change_catch_up(struct fs *fs)
 {
-	compare_begin(fs->change->compare, true);
+	compare_begin(fs->events.compare, true);
 	inject_resume(fs);
-}
-
-bool change_is_comparing(const struct fs *fs)
-{
-	return !compare_is_complete(fs->change->compare);
-}
-
-static void on_difference(void *data, enum zk_event_type type, struct bytes path)
-{
-	struct fs *fs = data;
-	struct own *own = change_own_find(fs->change, path);
-
-	/*
-	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a
-	 * file without a node, only its watch tells, and that does not fire for an older value.
-	 */
-	if (fs->znodes.one_shot &&
-	    (!compare_has_gone_back(fs->change->compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||
-	     node_of_path_live(fs, path)))
-		return;
-	if (type == COMPARE_REPLACED)
-		change_raise_replacement(fs, path);
-	else if (own)
-		hold_difference(fs, own, type, path);
-	else
-		change_raise(fs, type, path, node_of_path(fs, path));
 }
 
 void change_use_one_shot(struct fs *fs)
 {
-	fs->znodes.watched = false;
-	fs->znodes.one_shot = true;
-	fs->znodes.on_seen = change_one_shot_seen;
-	fs->znodes.on_held = change_one_shot_held;
-	znode_forget_all(fs);
+	fs->cache->watched = false;
+	fs->cache->one_shot = true;
+	znode_forget_all(fs_cache(fs));
 	change_compare_all(fs);
 }
 
-/* ---- life ---- */
+/* ---- the outputs of the cache and of the nodes ---- */
 
-static void on_answered(struct fs *fs, struct znode *znode)
+static void take_stat(struct fs *fs, struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 
-	compare_answered(fs->change->compare, znode);
+	compare_answered(fs->events.compare, znode);
 	/* No event reports a root that returns during a disconnection, or is unreadable at first.
 	 */
-	if (fs->root_is_missing && fs_is_root(fs, path) && !root_is_link(fs, znode))
+	if (fs->events.root_is_missing && fs_is_root(fs, path) && !root_is_link(fs->cache, znode))
 		change_raise(fs, ZK_EVENT_NODE_CREATED, path, NULL);
-	if (root_may_be_link(fs, path) && znode->acl.is_known)
-		change_raise_root_type(fs, root_is_link(fs, znode));
+	if (root_may_be_link(fs->cache, path) && znode->acl.is_known)
+		change_raise_root_type(fs, root_is_link(fs->cache, znode));
 	former_answered(fs, znode);
 }
 
-static void on_detaching(struct fs *fs, struct node *node)
+void change_take_output(struct fs *fs, const struct cache_output *output)
 {
-	compare_detaching(fs->change->compare, node);
+	struct znode *znode = output->znode;
+
+	if (output->kind == CACHE_ATTRS) {
+		change_raise_found_attrs(fs, znode);
+	} else if (output->kind == CACHE_HELD) {
+		change_one_shot_held(fs, znode);
+	} else {
+		if (output->request.sets_watch &&
+		    (!output->request.error || output->request.code == ZK_NONODE))
+			change_one_shot_seen(fs, znode, output->request.parts);
+		/* The output has one use, and a node another. */
+		if (!output->request.error && znode->use_count > 1)
+			take_stat(fs, znode);
+	}
 }
 
-static void on_forgetting(struct fs *fs, const struct forgotten_node *node)
-{
-	compare_forgetting(fs->change->compare, node->path, node->czxid);
-	change_note_forgotten(fs, node);
-}
-
-static void on_new_node(struct fs *fs, const struct znode *znode)
-{
-	if (!change_compare_forgotten(fs, znode))
-		change_drop_forgotten(fs, bytes_of_text(znode->path));
-}
-
-static void on_relisting(struct fs *fs, struct znode *znode)
-{
-	compare_relisting(fs->change->compare, znode);
-}
+/* ---- life ---- */
 
 struct change *change_new(struct fs *fs)
 {
@@ -456,15 +375,8 @@ struct change *change_new(struct fs *fs)
 
 	change->fs = fs;
 	map_init(&change->own);
-	change->compare = compare_new(fs, on_difference, fs);
+	fs->events.compare = compare_new(fs);
 	change->moves = moves_new(fs);
-	fs->on_retyped = change_retype;
-	fs->on_detaching = on_detaching;
-	fs->on_forgetting = on_forgetting;
-	fs->on_new_node = on_new_node;
-	fs->znodes.on_relisting = on_relisting;
-	fs->znodes.on_attrs = change_raise_found_attrs;
-	fs->znodes.on_answered = on_answered;
 	return change;
 }
 
@@ -474,10 +386,6 @@ void change_free(struct change *change)
 
 	if (!change)
 		return;
-	change->fs->on_detaching = NULL;
-	change->fs->on_forgetting = NULL;
-	change->fs->on_new_node = NULL;
-	change->fs->znodes.on_relisting = NULL;
 	while ((entry = map_first(&change->own))) {
 		struct own *own = map_item(entry, struct own, by_path);
 
@@ -488,8 +396,7 @@ void change_free(struct change *change)
 		free(own);
 	}
 	map_release(&change->own);
-	compare_free(change->compare);
+	compare_free(change->fs->events.compare);
 	moves_free(change->moves);
-	free(change->forgotten);
 	free(change);
 }

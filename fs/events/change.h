@@ -7,6 +7,7 @@
 #include "src/zk/opcode.h"
 #include "src/zk/zxid.h"
 
+struct cache_output;
 struct fs;
 struct node;
 struct znode;
@@ -35,8 +36,22 @@ void change_free(struct change *change);
 /* Take a watch event from the client. zxid is -1 where the server doesn't tell. */
 void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid);
 
+/* Take a CACHE_ATTRS, CACHE_HELD or CACHE_SEEN (fs/cache/output.h). */
+void change_take_output(struct fs *fs, const struct cache_output *output);
+
+/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
+void node_retyped(struct fs *fs, struct bytes path);
+/*
+ * For a sync: make the kernel drop the names of detached nodes, without waiting for the notifier.
+ * Calls such as rename(2) check the type of a cached name and never ask the mount.
+ */
+void node_drop_old_names(struct fs *fs);
+
 /* Use one-shot watches from now on: the server can't hold a recursive one. */
 void change_use_one_shot(struct fs *fs);
+
+/* The node of a znode whose type is known. If watchers know another type, that is raised. */
+struct node *node_of_znode(struct fs *fs, const struct znode *znode);
 
 /*
  * A change of node's value is about to be raised, and znode is what the server has
@@ -53,6 +68,8 @@ bool change_compare_forgotten(struct fs *fs, const struct znode *znode);
 void change_raise_value(struct fs *fs, struct bytes path);
 /* The ACL of path has changed: forget it, and the attributes that the kernel has. */
 void change_invalidate_attrs(struct fs *fs, struct bytes path);
+/* Its znode has changed: the kernel drops its attributes, and the next sync checks its type. */
+void change_outdate_node(struct fs *fs, struct node *node);
 /* Ask what the znode of a node is now, and replace the node if its type has changed. */
 void change_check_type(struct fs *fs, struct node *node);
 /*
@@ -82,24 +99,10 @@ void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path
 void change_compare_all(struct fs *fs);
 /* The session is back: do that only for what has changed, if the server can tell. */
 void change_catch_up(struct fs *fs);
-bool change_is_comparing(const struct fs *fs);
-/* The first state that the mount shows is that of zxid: only later changes are differences. */
-void change_begins_at(struct fs *fs, zxid_t zxid);
 /* The connection is lost: the kernel must drop the attributes that it has cached. */
 void change_disconnected(struct fs *fs);
-/*
- * The servers have come back with older data than before. Their zxids count
- * another history, so an equal zxid no longer means equal data.
- * change_compare_all follows.
- */
-void change_went_back(struct fs *fs);
 
 /* Counts the notices of changed attributes (src/zk/rename_marker.h), own ones included. */
 uint64_t change_notice_count(const struct fs *fs);
-
-/* Call observe for every event below the root, own changes included. There is one observer. */
-typedef void (*change_observer_fn)(void *data, enum zk_event_type type, struct bytes path,
-				   zxid_t zxid);
-void change_observe(struct fs *fs, change_observer_fn observe, void *data);
 
 #endif

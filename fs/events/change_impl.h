@@ -15,23 +15,17 @@
  *	change_raise.c      what a change means for the kernel, and for those who watch
  *	change_forgotten.c  another type or znode under a name that has no inode
  */
-struct compare;
-struct forgotten_record;
 struct moves;
 
 struct change {
 	struct fs *fs;
 	struct map own; /* struct own, by path */
-	struct compare *compare;
 	struct moves *moves;
-	struct forgotten_record *forgotten; /* the table of change_forgotten.c; or NULL */
 	uint64_t notice_count;
 	uint64_t
 		target_hash; /* of the last notice, while the events may be those of its mv; or 0 */
 	bool is_target_raised;
-	unsigned awaited_count;     /* of the type checks in flight that a sync waits for */
-	change_observer_fn observe; /* or NULL */
-	void *observer_data;
+	unsigned awaited_count; /* of the type checks in flight that a sync waits for */
 };
 
 /*
@@ -48,6 +42,14 @@ struct own {
 	bool differs;
 };
 
+struct held_event {
+	struct list link;
+	enum zk_event_type type;
+	bool is_difference;
+	char *path;        /* the own write's, maybe with a sequence behind it */
+	struct node *node; /* what was at path when the event came; held; or NULL */
+};
+
 /* NULL where none is in flight. */
 static inline struct own *change_own_find(const struct change *change, struct bytes path)
 {
@@ -58,7 +60,6 @@ static inline struct own *change_own_find(const struct change *change, struct by
 
 /* ---- change_forgotten.c ---- */
 
-void change_note_forgotten(struct fs *fs, const struct forgotten_node *node);
 /* The name gets a node, or watchers have heard of its creation or deletion. */
 void change_drop_forgotten(struct fs *fs, struct bytes path);
 /* An own rename of a directory above path has created its znode again. */
@@ -75,6 +76,11 @@ void change_check_forgotten(struct fs *fs, struct bytes path);
 /* node: what was at path when the event, or the difference, came; or NULL. */
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node);
 
+/* The comparison has found what that event would have told. */
+void change_take_difference(struct fs *fs, enum zk_event_type type, struct bytes path);
+struct held_event *held_event_new(struct fs *fs, enum zk_event_type type, struct bytes path);
+bool held_event_is(const struct held_event *held, enum zk_event_type type, struct bytes path);
+
 /* A mv has deleted the file at path and created it again. */
 void change_raise_replacement(struct fs *fs, struct bytes path);
 
@@ -83,17 +89,15 @@ void change_retype(struct fs *fs, struct node *node);
 
 /* Another mount has changed the stored attributes of path. */
 void change_raise_attrs(struct fs *fs, struct bytes path);
-/* A znode_attrs_fn: the same, where the cache has the new attributes already. */
+/* The same, where the cache has the new attributes already. */
 void change_raise_found_attrs(struct fs *fs, struct znode *znode);
-
-void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid);
 
 /* ---- change_one_shot.c ---- */
 
-/* A znode_seen_fn: compare what a reply has shown with what has been told. */
+/* Compare what a reply has shown with what has been told. */
 void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts);
 
-/* A znode_held_fn. */
+/* The kernel begins to hold its node. */
 void change_one_shot_held(struct fs *fs, struct znode *znode);
 
 void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path);

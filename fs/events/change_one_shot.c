@@ -5,6 +5,7 @@
 #include "fs/cache/announced.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/events/audience.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/inject.h"
 #include "src/zk/code.h"
@@ -31,9 +32,9 @@ enum { ONE_SHOT_NAMES_MAX = 20000 };
 
 static struct announced *announced_of(struct fs *fs, struct bytes path)
 {
-	struct znode *znode = znode_peek(fs, path);
+	struct znode *znode = znode_peek(fs_cache(fs), path);
 
-	return znode ? znode->announced : NULL;
+	return znode ? znode->watchers.announced : NULL;
 }
 
 static struct announced *announced_of_parent(struct fs *fs, struct bytes path)
@@ -45,24 +46,24 @@ static void forget_announced(struct znode *znode)
 {
 	if (!znode)
 		return;
-	announced_free(znode->announced);
-	znode->announced = NULL;
+	announced_free(znode->watchers.announced);
+	znode->watchers.announced = NULL;
 }
 
 static void tell(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
-	change_tell_observer(fs, type, path, -1);
-	change_raise(fs, type, path, node_of_path(fs, path));
+	audience_tell(fs, type, path, -1);
+	change_raise(fs, type, path, node_of_path(fs->nodes, path));
 }
 
 /* An event has told of a newer value of a file that the kernel doesn't hold. */
 static void tell_changed(struct fs *fs, struct bytes path)
 {
-	struct znode *znode = znode_peek(fs, path);
+	struct znode *znode = znode_peek(fs_cache(fs), path);
 
-	if (!znode || !znode->changed || node_of_path_live(fs, path))
+	if (!znode || !znode->watchers.changed || node_of_path_live(fs->nodes, path))
 		return;
-	znode->changed = false;
+	znode->watchers.changed = false;
 	tell(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
 }
 
@@ -72,7 +73,7 @@ static void tell_deleted(struct fs *fs, struct bytes path)
 
 	if (parent)
 		announced_remove(parent, zk_path_name(path));
-	forget_announced(znode_peek(fs, path));
+	forget_announced(znode_peek(fs_cache(fs), path));
 	tell_changed(fs, path);
 	tell(fs, ZK_EVENT_NODE_DELETED, path);
 }
@@ -93,7 +94,7 @@ static void tell_created(struct fs *fs, struct bytes path)
  */
 static bool is_left_to_own(struct fs *fs, struct bytes path)
 {
-	struct own *own = change_own_find(fs->change, path);
+	struct own *own = change_own_find(fs->events.change, path);
 
 	if (own)
 		own->differs = true;
@@ -115,8 +116,8 @@ static void tell_moved_over(struct fs *fs, struct znode *znode)
 	if (is_left_to_own(fs, path))
 		return;
 	forget_announced(znode);
-	change_tell_observer(fs, ZK_EVENT_NODE_DELETED, path, -1);
-	change_tell_observer(fs, ZK_EVENT_NODE_CREATED, path, -1);
+	audience_tell(fs, ZK_EVENT_NODE_DELETED, path, -1);
+	audience_tell(fs, ZK_EVENT_NODE_CREATED, path, -1);
 	change_raise_replacement(fs, path);
 }
 
@@ -146,9 +147,9 @@ static bool is_watched_by_name(struct fs *fs, struct bytes path)
 	const struct node *dir;
 
 	if (inject_off_reason(fs) || fs_is_root(fs, path) ||
-	    name_is_contender(zk_path_name(path)) || node_of_path_live(fs, path))
+	    name_is_contender(zk_path_name(path)) || node_of_path_live(fs->nodes, path))
 		return false;
-	dir = node_of_path_live(fs, zk_path_parent(path));
+	dir = node_of_path_live(fs->nodes, zk_path_parent(path));
 	return dir && node_is_dir(dir);
 }
 
@@ -158,16 +159,16 @@ static void arm_names(struct fs *fs, struct znode *znode)
 	zxid_t now = zk_client_last_zxid(client_session(fs->client));
 	struct bytes name;
 
-	if (!znode->announced || znode->announced->names_armed ||
+	if (!znode->watchers.announced || znode->watchers.announced->names_armed ||
 	    znode->children.count > ONE_SHOT_NAMES_MAX)
 		return;
-	znode->announced->names_armed = true;
+	znode->watchers.announced->names_armed = true;
 	for (size_t at = 0; jute_strings_next(&znode->children, &at, &name);) {
 		char *path = zk_path_join(bytes_of_text(znode->path), name);
 
 		if (is_watched_by_name(fs, bytes_of_text(path))) {
-			znode_arm(fs, bytes_of_text(path));
-			znode_peek(fs, bytes_of_text(path))->changed_after = now;
+			znode_arm(fs_cache(fs), bytes_of_text(path));
+			znode_peek(fs_cache(fs), bytes_of_text(path))->watchers.changed_after = now;
 		}
 		free(path);
 	}
@@ -201,23 +202,23 @@ static void on_first_attrs(void *data, int32_t code, int error, struct znode *zn
 /* The cache reports changed attributes by itself, unless it has dropped the old ones. */
 static void look_for_chmod(struct fs *fs, struct bytes path)
 {
-	struct znode *znode = znode_use(fs, path);
+	struct znode *znode = znode_use(fs_cache(fs), path);
 
-	if (needs_child_watch(fs, znode) && znode->attrs_czxid)
-		znode_refresh(fs, path, ZNODE_CHILDREN);
+	if (needs_child_watch(fs, znode) && znode->attrs_of.czxid)
+		znode_refresh(fs_cache(fs), path, ZNODE_CHILDREN);
 	else if (needs_child_watch(fs, znode))
 		znode_get(fs, path, ZNODE_CHILDREN, on_first_attrs, fs);
-	znode_unuse(fs, znode);
+	znode_unuse(fs->cache, znode);
 }
 
 static void watch_attrs(struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
 
-	if (!znode->acl.is_known && znode->attrs_czxid)
-		znode_refresh_acl(fs, path);
-	if (!(znode->armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
-		znode_refresh(fs, path, ZNODE_CHILDREN);
+	if (!znode->acl.is_known && znode->attrs_of.czxid)
+		znode_refresh_acl(fs_cache(fs), path);
+	if (!(znode->asking.armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
+		znode_refresh(fs_cache(fs), path, ZNODE_CHILDREN);
 }
 
 /* The next list would not show this if the name has been created again by then. */
@@ -226,7 +227,7 @@ static void take_deleted_name(struct fs *fs, struct bytes path)
 	const struct announced *parent = announced_of_parent(fs, path);
 
 	if (parent && announced_has(parent, zk_path_name(path)) &&
-	    !change_own_find(fs->change, path))
+	    !change_own_find(fs->events.change, path))
 		tell_deleted(fs, path);
 }
 
@@ -236,7 +237,7 @@ static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
 {
 	struct bytes path = bytes_of_text(znode->path);
 	struct listing listing = {.fs = fs, .path = znode->path};
-	struct announced *announced = znode->announced;
+	struct announced *announced = znode->watchers.announced;
 
 	if (announced->czxid != znode->stat.czxid) {
 		if (rename_marker_is_shown_by_new(&znode->stat))
@@ -262,28 +263,30 @@ static void see_live(struct fs *fs, struct znode *znode, unsigned parts)
  */
 static void see_unheld(struct znode *znode, unsigned parts)
 {
-	const struct announced *old = znode->announced;
+	const struct announced *old = znode->watchers.announced;
 
 	if (old && ((parts & ZNODE_CHILDREN) || old->czxid != znode->stat.czxid ||
 		    old->names.count != (size_t)znode->stat.num_children))
 		forget_announced(znode);
-	if (!znode->announced)
-		znode->announced = announced_new(&znode->stat);
-	znode->announced->mzxid = znode->stat.mzxid;
+	if (!znode->watchers.announced)
+		znode->watchers.announced = announced_new(&znode->stat);
+	znode->watchers.announced->mzxid = znode->stat.mzxid;
 	if (parts & ZNODE_CHILDREN)
-		announced_compare(znode->announced, &znode->children, NULL, NULL);
+		announced_compare(znode->watchers.announced, &znode->children, NULL, NULL);
 	else if (znode->stat.num_children == 0)
-		znode->announced->has_names = true; /* so a child in the first list is news */
+		znode->watchers.announced->has_names =
+			true; /* so a child in the first list is news */
 }
 
 /* What has fired while nobody held the directory isn't armed any more. */
 void change_one_shot_held(struct fs *fs, struct znode *znode)
 {
 	/* The answer that revealed a replacement is cached, but nothing of it is announced. */
-	if ((znode->known & ZNODE_STAT) && !(znode->announced && znode->announced->has_names))
+	if ((znode->known & ZNODE_STAT) &&
+	    !(znode->watchers.announced && znode->watchers.announced->has_names))
 		see_unheld(znode, znode->known);
-	if (znode->announced)
-		znode->announced->names_armed = false;
+	if (znode->watchers.announced)
+		znode->watchers.announced->names_armed = false;
 	if (znode->known & ZNODE_CHILDREN)
 		arm_names(fs, znode);
 	else if (znode->stat.num_children > 0)
@@ -295,12 +298,12 @@ static void see_root(struct fs *fs, struct znode *root, unsigned parts)
 {
 	struct bytes path = bytes_of_text(root->path);
 	struct listing listing = {.fs = fs, .path = root->path};
-	struct announced *announced = root->announced;
+	struct announced *announced = root->watchers.announced;
 
 	if (parts == 0)
 		announced_compare(announced, &JUTE_STRINGS_NULL, tell_name, &listing);
 	if (announced->czxid != root->stat.czxid) {
-		if (!fs->root_is_missing)
+		if (!fs->events.root_is_missing)
 			tell(fs, ZK_EVENT_NODE_DELETED, path);
 		if (parts != 0)
 			tell(fs, ZK_EVENT_NODE_CREATED, path);
@@ -314,25 +317,26 @@ static void see_root(struct fs *fs, struct znode *root, unsigned parts)
 void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 {
 	struct bytes path = bytes_of_text(znode->path);
-	bool is_live = node_of_path_live(fs, path) != NULL;
+	bool is_live = node_of_path_live(fs->nodes, path) != NULL;
 
-	if (znode->announced && fs_is_root(fs, path))
+	if (znode->watchers.announced && fs_is_root(fs, path))
 		see_root(fs, znode, parts);
 	else if (parts != 0 && !is_live && inject_creates_predecessor(fs, path, znode->stat.czxid))
 		tell_replaced(fs, path);
-	else if (parts != 0 && (!is_live || !znode->announced))
+	else if (parts != 0 && (!is_live || !znode->watchers.announced))
 		see_unheld(znode, parts);
 	else if (parts != 0)
 		see_live(fs, znode, parts);
 	/* An own end is announced already, though a rename may still have to move the node. */
-	else if (is_live && znode->announced && !is_left_to_own(fs, path))
+	else if (is_live && znode->watchers.announced && !is_left_to_own(fs, path))
 		tell_deleted(fs, path);
-	if (znode->changed_after && parts != 0 && znode->stat.mzxid > znode->changed_after)
-		znode->changed = true;
+	if (znode->watchers.changed_after && parts != 0 &&
+	    znode->stat.mzxid > znode->watchers.changed_after)
+		znode->watchers.changed = true;
 	if (!is_live)
 		tell_changed(fs, path);
-	znode->changed = false;
-	znode->changed_after = 0;
+	znode->watchers.changed = false;
+	znode->watchers.changed_after = 0;
 	if (is_live && (parts & ZNODE_CHILDREN))
 		arm_names(fs, znode);
 	if (parts != 0)
@@ -353,23 +357,23 @@ static unsigned watches_used_up(enum zk_event_type type)
 
 static void look(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
-	const struct node *node = node_of_path_live(fs, path);
+	const struct node *node = node_of_path_live(fs->nodes, path);
 
-	znode_disarm(fs, path, watches_used_up(type));
+	znode_disarm(fs_cache(fs), path, watches_used_up(type));
 	if (!node)
 		return; /* znode_held asks when the kernel looks it up */
 	inval_inode(fs, node->nodeid);
-	znode_arm(fs, path);
+	znode_arm(fs_cache(fs), path);
 }
 
 void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
-	const struct node *node = node_of_path_live(fs, path);
+	const struct node *node = node_of_path_live(fs->nodes, path);
 
 	look(fs, type, path);
 	/* The kernel may forget the file before the answer comes. */
-	if (node && type == ZK_EVENT_NODE_DATA_CHANGED && !change_own_find(fs->change, path))
-		node->znode->changed = true;
+	if (node && type == ZK_EVENT_NODE_DATA_CHANGED && !change_own_find(fs->events.change, path))
+		node->znode->watchers.changed = true;
 	if (!is_watched_by_name(fs, path))
 		return;
 	if (type == ZK_EVENT_NODE_CHILDREN_CHANGED) {
@@ -378,15 +382,15 @@ void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes 
 	} else if (type == ZK_EVENT_NODE_DELETED) {
 		take_deleted_name(fs, path);
 	} else if (type == ZK_EVENT_NODE_DATA_CHANGED && !is_left_to_own(fs, path)) {
-		znode_arm(fs, path);
-		znode_peek(fs, path)->changed = true;
+		znode_arm(fs_cache(fs), path);
+		znode_peek(fs_cache(fs), path)->watchers.changed = true;
 	}
 }
 
 void change_one_shot_look_again(struct fs *fs, struct bytes path)
 {
-	if (znode_peek_stat(fs, path))
-		change_one_shot_seen(fs, znode_peek(fs, path), ZNODE_STAT);
+	if (znode_peek_stat(fs_cache(fs), path))
+		change_one_shot_seen(fs, znode_peek(fs_cache(fs), path), ZNODE_STAT);
 	else
 		look(fs, ZK_EVENT_NODE_DATA_CHANGED, path);
 	if (!bytes_equal_text(path, "/"))
@@ -397,12 +401,12 @@ void change_one_shot_own(struct fs *fs, enum zk_event_type kind, struct bytes pa
 			 const struct zk_stat *stat)
 {
 	struct announced *parent = announced_of_parent(fs, path);
-	struct znode *znode = znode_peek(fs, path);
+	struct znode *znode = znode_peek(fs_cache(fs), path);
 
-	change_tell_observer(fs, kind, path, -1);
+	audience_tell(fs, kind, path, -1);
 	if (kind == ZK_EVENT_NODE_DATA_CHANGED) {
-		if (znode && znode->announced)
-			znode->announced->mzxid = stat ? stat->mzxid : 0;
+		if (znode && znode->watchers.announced)
+			znode->watchers.announced->mzxid = stat ? stat->mzxid : 0;
 		return;
 	}
 	forget_announced(znode);
@@ -414,8 +418,8 @@ void change_one_shot_own(struct fs *fs, enum zk_event_type kind, struct bytes pa
 	if (parent)
 		announced_add(parent, zk_path_name(path));
 	if (znode && stat) {
-		znode->announced = announced_new(stat);
-		znode->announced->has_names = true; /* it has no children yet */
+		znode->watchers.announced = announced_new(stat);
+		znode->watchers.announced->has_names = true; /* it has no children yet */
 	}
-	znode_arm(fs, path);
+	znode_arm(fs_cache(fs), path);
 }

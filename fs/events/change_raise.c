@@ -7,9 +7,9 @@
 #include "fs/core/inval.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/compare.h"
-#include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/events/recall.h"
+#include "fs/handle/state.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -17,7 +17,7 @@
 
 static struct node *live_dir(struct fs *fs, struct bytes path)
 {
-	struct node *node = node_of_path_live(fs, path);
+	struct node *node = node_of_path_live(fs->nodes, path);
 
 	return node && node_is_dir(node) ? node : NULL;
 }
@@ -31,12 +31,43 @@ void change_retype(struct fs *fs, struct node *node)
 		return;
 	node_hold(node);
 	inject_deleted(fs, dir, path, node, node_is_dir(node));
-	node_detach(fs, node);
+	node_detach(fs->nodes, node);
 	inject_created(fs, dir, path);
 	recall_note_retyped(fs);
 	/* The next stat gets ESTALE, and the kernel looks the name up again. */
 	inval_inode(fs, node->nodeid);
-	node_drop(fs, node);
+	node_drop(fs->nodes, node);
+}
+
+static void check_node(struct fs *fs, struct node *node, const struct znode *znode,
+		       enum node_kind kind)
+{
+	/* A znode that was created again elsewhere is not the one that the handles have open. */
+	bool is_other = node->czxid && node->czxid != znode->stat.czxid;
+	/* Another client's setACL can turn a link into a file, or a file into a link. */
+	bool is_relinked = node->kind == NODE_FILE && node->is_link != znode_shows_link(znode);
+
+	node_hold(node);
+	if (is_other || is_relinked)
+		file_gone(node);
+	if (!is_other && (is_relinked || node->kind != kind) && node_is_live(node))
+		change_retype(fs, node);
+	if (is_relinked)
+		node_detach(fs->nodes, node);
+	node_drop(fs->nodes, node);
+}
+
+struct node *node_of_znode(struct fs *fs, const struct znode *znode)
+{
+	struct bytes path = bytes_of_text(znode->path);
+	struct node *node = node_of_path(fs->nodes, path);
+	enum node_kind kind = node_shows_dir(fs->nodes, znode) ? NODE_DIR : NODE_FILE;
+
+	if (node && !node_is_root(node) && !node->open.is_unborn)
+		check_node(fs, node, znode, kind);
+	else if (!node && !change_compare_forgotten(fs, znode))
+		change_drop_forgotten(fs, path);
+	return node_get(fs->nodes, kind, path, NULL, znode->stat.czxid);
 }
 
 static void take_created(struct fs *fs, struct bytes path)
@@ -46,11 +77,11 @@ static void take_created(struct fs *fs, struct bytes path)
 	if (name_is_contender(zk_path_name(path)))
 		return;
 	recall_note_created(fs, path, change_is_of_value);
-	compare_created(fs->change->compare, path);
+	compare_created(fs->events.compare, path);
 	change_drop_forgotten(fs, path);
 	if (change_is_forgotten_file(fs, zk_path_parent(path)))
 		change_retype_forgotten(fs, zk_path_parent(path));
-	parent = node_of_path_live(fs, zk_path_parent(path));
+	parent = node_of_path_live(fs->nodes, zk_path_parent(path));
 	if (!parent)
 		return;
 	inval_inode(fs, parent->nodeid);
@@ -66,26 +97,26 @@ static void detach_with_parts(struct fs *fs, struct node *node)
 	struct node *data = NULL;
 
 	if (node->attached)
-		data = node_of_key(fs, NODE_DATA, bytes_of_text(node->path), NULL);
+		data = node_of_key(fs->nodes, NODE_DATA, bytes_of_text(node->path), NULL);
 	if (data) {
-		node_gone(data);
-		node_detach(fs, data);
+		file_gone(data);
+		node_detach(fs->nodes, data);
 	}
-	node_gone(node);
-	node_detach(fs, node);
+	file_gone(node);
+	node_detach(fs->nodes, node);
 }
 
 /* node is what was at path until then, or NULL. */
 static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bool is_replaced)
 {
 	struct node *parent = live_dir(fs, zk_path_parent(path));
-	struct node *newer = node_of_path(fs, path);
+	struct node *newer = node_of_path(fs->nodes, path);
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
 	if (!newer || newer == node)
-		compare_deleted(fs->change->compare, path);
-	compare_drop_forgotten(fs->change->compare, path);
+		compare_deleted(fs->events.compare, path);
+	compare_drop_forgotten(fs->events.compare, path);
 	change_drop_forgotten(fs, path);
 	if (node)
 		node_hold(node);
@@ -104,7 +135,7 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bo
 		if (node_is_live(node))
 			recall_note_deleted(fs, node);
 		detach_with_parts(fs, node);
-		node_drop(fs, node);
+		node_drop(fs->nodes, node);
 	}
 }
 
@@ -112,10 +143,10 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bo
 
 static void data_is_gone(struct fs *fs, struct node *data)
 {
-	const struct node *dir = node_of_path(fs, bytes_of_text(data->path));
+	const struct node *dir = node_of_path(fs->nodes, bytes_of_text(data->path));
 
-	node_gone(data);
-	node_detach(fs, data);
+	file_gone(data);
+	node_detach(fs->nodes, data);
 	inval_inode(fs, data->nodeid);
 	if (dir)
 		inval_entry(fs, dir->nodeid, ".data");
@@ -124,23 +155,23 @@ static void data_is_gone(struct fs *fs, struct node *data)
 /* Whether the node is of another type than the znode is shown as by now. */
 static bool has_other_type(const struct fs *fs, const struct node *node, const struct znode *znode)
 {
-	if (znode_is_shown_as_dir(fs, znode))
+	if (znode_is_shown_as_dir(fs->cache, znode))
 		return node->kind == NODE_FILE;
 	if (node->kind == NODE_DIR)
 		return node->is_empty_dir ||
-		       (node->czxid == znode->stat.czxid && !node_shows_dir(fs, znode));
-	return node->kind == NODE_FILE && !node_is_unborn(node) &&
-	       node->is_link != node_shows_link(znode);
+		       (node->czxid == znode->stat.czxid && !node_shows_dir(fs->nodes, znode));
+	return node->kind == NODE_FILE && !node->open.is_unborn &&
+	       node->is_link != znode_shows_link(znode);
 }
 
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
 {
 	bool is_data = node->kind == NODE_DATA;
-	struct node *shown = is_data ? node_of_path(fs, bytes_of_text(node->path)) : node;
+	struct node *shown = is_data ? node_of_path(fs->nodes, bytes_of_text(node->path)) : node;
 	bool is_retyped = shown && has_other_type(fs, shown, znode);
 	bool is_gone = is_data && (is_retyped || znode->value->is_null);
 
-	list_remove(&node->retype_link);
+	list_remove(&node->events.retype_link);
 	if (is_gone)
 		data_is_gone(fs, node);
 	if (is_gone && shown && !is_retyped)
@@ -162,8 +193,8 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 
 	if (code == ZK_OK && change->node->attached)
 		(void)change_is_of_value(change->fs, change->node, znode);
-	change->fs->change->awaited_count -= change->is_awaited;
-	node_drop(change->fs, change->node);
+	change->fs->events.change->awaited_count -= change->is_awaited;
+	node_drop(change->fs->nodes, change->node);
 	free(change);
 }
 
@@ -171,9 +202,9 @@ static void check_type(struct fs *fs, struct node *node, bool is_awaited)
 {
 	struct silent_change *change = mem_alloc(sizeof(*change));
 
-	*change = (struct silent_change){.fs = fs, .node = node, .is_awaited = is_awaited};
-	fs->change->awaited_count += is_awaited;
-	node_hold(node);
+	*change =
+		(struct silent_change){.fs = fs, .node = node_hold(node), .is_awaited = is_awaited};
+	fs->events.change->awaited_count += is_awaited;
 	if (node->kind == NODE_DATA)
 		znode_get(fs, bytes_of_text(node->path), ZNODE_STAT | ZNODE_DATA, on_value, change);
 	else
@@ -187,7 +218,7 @@ void change_check_type(struct fs *fs, struct node *node)
 
 void change_begin_type_checks(struct fs *fs)
 {
-	list_splice(&fs->nodes.to_check, &fs->nodes.changed);
+	list_splice(&fs->nodes->to_check, &fs->nodes->changed);
 }
 
 bool change_continue_type_checks(struct fs *fs)
@@ -195,46 +226,52 @@ bool change_continue_type_checks(struct fs *fs)
 	enum { AWAITED_MAX = 256 };
 	struct list *at;
 
-	while (fs->change->awaited_count < AWAITED_MAX && (at = list_first(&fs->nodes.to_check))) {
-		struct node *node = list_item(at, struct node, retype_link);
+	while (fs->events.change->awaited_count < AWAITED_MAX &&
+	       (at = list_first(&fs->nodes->to_check))) {
+		struct node *node = list_item(at, struct node, events.retype_link);
 
 		list_remove(at);
 		if (node->attached)
 			check_type(fs, node, true);
 	}
-	return fs->change->awaited_count > 0;
+	return fs->events.change->awaited_count > 0;
+}
+
+void change_outdate_node(struct fs *fs, struct node *node)
+{
+	inval_inode(fs, node->nodeid);
+	if (!list_is_linked(&node->events.retype_link))
+		list_append(&fs->nodes->changed, &node->events.retype_link);
 }
 
 static void take_value(struct fs *fs, struct node *node)
 {
 	node_hold(node);
-	inval_inode(fs, node->nodeid);
-	if (!list_is_linked(&node->retype_link))
-		list_append(&fs->nodes.changed, &node->retype_link);
+	change_outdate_node(fs, node);
 	/* Without inotify nothing is raised, but the type may have changed all the same. */
 	if (inject_off_reason(fs))
 		change_check_type(fs, node);
 	else
 		inject_modified(fs, node);
-	node_drop(fs, node);
+	node_drop(fs->nodes, node);
 }
 
 /* Older data count as a change of every value, but a .data that was never listed has no end. */
 static bool never_had_data(struct fs *fs, const struct node *dir)
 {
-	return compare_has_gone_back(fs->change->compare) && dir->stat.data_length == 0 &&
+	return compare_has_gone_back(fs->events.compare) && dir->stat.data_length == 0 &&
 	       (dir->znode->known & ZNODE_STAT) && dir->znode->stat.data_length == 0 &&
-	       !node_of_key(fs, NODE_DATA, bytes_of_text(dir->path), NULL);
+	       !node_of_key(fs->nodes, NODE_DATA, bytes_of_text(dir->path), NULL);
 }
 
 void change_raise_value(struct fs *fs, struct bytes path)
 {
-	struct node *node = node_of_path_live(fs, path);
+	struct node *node = node_of_path_live(fs->nodes, path);
 	struct node *dir;
 
 	if (node && node_is_dir(node)) {
 		if (!never_had_data(fs, node))
-			take_value(fs, node_get(fs, NODE_DATA, path, NULL, 0));
+			take_value(fs, node_get(fs->nodes, NODE_DATA, path, NULL, 0));
 		inval_inode(fs, node->nodeid);
 		recall_note_value(fs, node, change_is_of_value);
 		return;
@@ -251,17 +288,6 @@ void change_raise_value(struct fs *fs, struct bytes path)
 		inject_modified_name(fs, dir, path);
 }
 
-static void invalidate_inodes(struct fs *fs, struct bytes path)
-{
-	const struct node *nodes[] = {node_of_path(fs, path),
-				      node_of_key(fs, NODE_DATA, path, NULL)};
-
-	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
-		if (nodes[i])
-			inval_inode(fs, nodes[i]->nodeid);
-	}
-}
-
 static void tell_of_attrs(struct fs *fs, struct bytes path)
 {
 	struct node *dir = fs_is_root(fs, path) ? NULL : live_dir(fs, zk_path_parent(path));
@@ -272,12 +298,12 @@ static void tell_of_attrs(struct fs *fs, struct bytes path)
 
 void change_invalidate_attrs(struct fs *fs, struct bytes path)
 {
-	struct znode *znode = znode_peek(fs, path);
+	struct znode *znode = znode_peek(fs_cache(fs), path);
 
 	if (znode)
-		znode->attrs_are_raised = true;
-	znode_forget(fs, path, ZNODE_ACL);
-	invalidate_inodes(fs, path);
+		znode_note_attrs_raised(znode);
+	znode_forget(fs_cache(fs), path, ZNODE_ACL);
+	inval_path(fs, path);
 }
 
 void change_raise_attrs(struct fs *fs, struct bytes path)
@@ -288,18 +314,18 @@ void change_raise_attrs(struct fs *fs, struct bytes path)
 
 void change_raise_found_attrs(struct fs *fs, struct znode *znode)
 {
-	struct node *node = node_of_key(fs, NODE_FILE, bytes_of_text(znode->path), NULL);
+	struct node *node = node_of_key(fs->nodes, NODE_FILE, bytes_of_text(znode->path), NULL);
 
-	if (node && node->is_link != node_shows_link(znode))
+	if (node && node->is_link != znode_shows_link(znode))
 		change_check_type(fs, node);
-	invalidate_inodes(fs, bytes_of_text(znode->path));
+	inval_path(fs, bytes_of_text(znode->path));
 	tell_of_attrs(fs, bytes_of_text(znode->path));
 }
 
 /* The kernel cannot replace the inode of the root, so it stays while its znode comes and goes. */
 static void invalidate_root(struct fs *fs, bool is_missing)
 {
-	struct node *data = node_of_key(fs, NODE_DATA, bytes_of_text(fs->root_path), NULL);
+	struct node *data = node_of_key(fs->nodes, NODE_DATA, bytes_of_text(fs->root_path), NULL);
 
 	if (data && is_missing)
 		data_is_gone(fs, data);
@@ -308,9 +334,9 @@ static void invalidate_root(struct fs *fs, bool is_missing)
 
 void change_raise_root_type(struct fs *fs, bool is_link)
 {
-	if (is_link == fs->root_is_link)
+	if (is_link == fs->events.root_is_link)
 		return;
-	fs->root_is_link = is_link;
+	fs->events.root_is_link = is_link;
 	invalidate_root(fs, is_link);
 	if (is_link)
 		log_warn("mount",
@@ -329,15 +355,15 @@ static void take_root(struct fs *fs, bool is_missing)
 	struct bytes path = bytes_of_text(fs->root_path);
 
 	invalidate_root(fs, is_missing);
-	if (is_missing && !fs->root_is_missing)
+	if (is_missing && !fs->events.root_is_missing)
 		log_warn("mount",
 			 "%s, the root of this mount, was deleted or renamed; operations fail with "
 			 "ENOENT until it exists again",
 			 fs->root_path);
-	else if (!is_missing && fs->root_is_missing)
+	else if (!is_missing && fs->events.root_is_missing)
 		log_info("mount", "%s, the root of this mount, exists again", fs->root_path);
-	fs->root_is_missing = is_missing;
-	if (!is_missing && root_may_be_link(fs, path))
+	fs->events.root_is_missing = is_missing;
+	if (!is_missing && root_may_be_link(fs->cache, path))
 		znode_get(fs, path, ZNODE_STAT, on_new_root, NULL);
 }
 
@@ -367,23 +393,65 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 
 void change_raise_replacement(struct fs *fs, struct bytes path)
 {
-	compare_told(fs->change->compare, ZK_EVENT_NODE_DELETED, path);
-	compare_told(fs->change->compare, ZK_EVENT_NODE_CREATED, path);
+	compare_told(fs->events.compare, ZK_EVENT_NODE_DELETED, path);
+	compare_told(fs->events.compare, ZK_EVENT_NODE_CREATED, path);
 	former_tell(fs, ZK_EVENT_NODE_DELETED, path);
-	take_deleted(fs, path, node_of_path(fs, path), true);
+	take_deleted(fs, path, node_of_path(fs->nodes, path), true);
 	take_created(fs, path);
 }
 
-/* ---- .zkfs/events ---- */
+/* ---- differences, which wait for own writes as events do ---- */
 
-void change_observe(struct fs *fs, change_observer_fn observe, void *data)
+bool held_event_is(const struct held_event *held, enum zk_event_type type, struct bytes path)
 {
-	fs->change->observe = observe;
-	fs->change->observer_data = data;
+	return held->type == type && bytes_equal_text(path, held->path);
 }
 
-void change_tell_observer(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
+struct held_event *held_event_new(struct fs *fs, enum zk_event_type type, struct bytes path)
 {
-	if (fs->change->observe)
-		fs->change->observe(fs->change->observer_data, type, path, zxid);
+	struct held_event *held = mem_zalloc(sizeof(*held));
+
+	list_init(&held->link);
+	held->type = type;
+	held->path = bytes_dup(path);
+	held->node = node_of_path(fs->nodes, path);
+	if (held->node)
+		node_hold(held->node);
+	return held;
+}
+
+/* A difference is not held if the same event is already. */
+static void hold_difference(struct fs *fs, struct own *own, enum zk_event_type type,
+			    struct bytes path)
+{
+	struct held_event *difference;
+
+	list_for_each (&own->held, at)
+		if (held_event_is(list_item(at, struct held_event, link), type, path))
+			return;
+	difference = held_event_new(fs, type, path);
+	difference->is_difference = true;
+	/* A DELETED without an event was missed, and so came before all events. */
+	if (type == ZK_EVENT_NODE_DELETED)
+		list_prepend(&own->held, &difference->link);
+	else
+		list_append(&own->held, &difference->link);
+}
+
+void change_take_difference(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	struct own *own = change_own_find(fs->events.change, path);
+
+	/*
+	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a
+	 * file without a node, only its watch tells, and that does not fire for an older value.
+	 */
+	if (fs->cache->one_shot &&
+	    (!compare_has_gone_back(fs->events.compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||
+	     node_of_path_live(fs->nodes, path)))
+		return;
+	if (own)
+		hold_difference(fs, own, type, path);
+	else
+		change_raise(fs, type, path, node_of_path(fs->nodes, path));
 }

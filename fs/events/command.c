@@ -1,34 +1,25 @@
 #include "fs/events/command.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "fs/core/place.h"
+#include "fs/request/shown.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
 
 /* ---- queues ---- */
 
-struct queue *queue_find(const struct commands *commands, const struct node *dir)
-{
-	struct map_entry *entry =
-		map_find(&commands->queues, bytes_of(&dir->nodeid, sizeof(dir->nodeid)));
-
-	return entry ? map_item(entry, struct queue, by_nodeid) : NULL;
-}
-
 static struct queue *queue_get(struct commands *commands, struct node *dir)
 {
-	struct queue *queue = queue_find(commands, dir);
+	struct queue *queue = dir->events.queue;
 
 	if (queue)
 		return queue;
 	queue = mem_zalloc(sizeof(*queue));
-	queue->dir = dir;
-	node_hold(dir);
+	queue->dir = node_hold(dir);
 	list_init(&queue->commands);
 	queue->ahead = &queue->commands;
 	heap_entry_init(&queue->order);
@@ -36,8 +27,8 @@ static struct queue *queue_get(struct commands *commands, struct node *dir)
 	list_init(&queue->looked_at);
 	list_init(&queue->to_ask);
 	list_append(&commands->turns, &queue->turn);
-	map_insert(&commands->queues, &queue->by_nodeid,
-		   bytes_of(&dir->nodeid, sizeof(dir->nodeid)));
+	commands->queue_count++;
+	dir->events.queue = queue;
 	return queue;
 }
 
@@ -46,8 +37,9 @@ static void queue_free(struct commands *commands, struct queue *queue)
 	heap_remove(&commands->order, &queue->order);
 	list_remove(&queue->turn);
 	list_remove(&queue->to_ask);
-	map_remove(&commands->queues, &queue->by_nodeid);
-	node_drop(commands->fs, queue->dir);
+	commands->queue_count--;
+	queue->dir->events.queue = NULL;
+	node_drop(commands->fs->nodes, queue->dir);
 	free(queue);
 }
 
@@ -89,8 +81,7 @@ struct command *command_new(struct commands *commands, enum command_kind kind, s
 	command->node = node;
 	if (node)
 		node_hold(node);
-	command->dir = dir;
-	node_hold(dir);
+	command->dir = node_hold(dir);
 	commands->count++;
 	return command;
 }
@@ -131,17 +122,11 @@ struct command *command_find(const struct map *map, struct bytes path)
 struct node *command_tombstone(struct fs *fs, struct command *deleted)
 {
 	if (!deleted->node) {
-		deleted->node = node_new_detached(fs, deleted->is_dir ? NODE_DIR : NODE_FILE,
-						  bytes_of_text(deleted->path));
-		node_hold(deleted->node);
+		deleted->node = node_hold(node_new_detached(fs->nodes,
+							    deleted->is_dir ? NODE_DIR : NODE_FILE,
+							    bytes_of_text(deleted->path)));
 	}
 	return deleted->node;
-}
-
-bool command_moves_into(const struct command *command, const struct node *dir)
-{
-	return command && command->to_dir && command->to_dir->kind == dir->kind &&
-	       strcmp(command->to_dir->path, dir->path) == 0;
 }
 
 void command_free(struct commands *commands, struct command *command)
@@ -152,24 +137,30 @@ void command_free(struct commands *commands, struct command *command)
 		command->pair->pair = NULL;
 	if (command->node) {
 		if (command->kind == COMMAND_MODIFIED)
-			command->node->change_waits = false;
+			command->node->events.change_waits = false;
 		if (command->kind == COMMAND_FORMER && !command->is_sent)
-			command->node->former_waits = false;
-		node_drop(commands->fs, command->node);
+			command->node->events.former_waits = false;
+		node_drop(commands->fs->nodes, command->node);
 	}
-	if (command->to_dir)
-		node_drop(commands->fs, command->to_dir);
-	node_drop(commands->fs, command->dir);
+	node_drop(commands->fs->nodes, command->to_dir);
+	node_drop(commands->fs->nodes, command->dir);
 	free(command->path);
 	free(command->shown);
 	free(command);
 	commands->count--;
 }
 
+void commands_stir(struct fs *fs)
+{
+	fs->handoff.may_inject = true;
+	loop_again(fs->loop);
+}
+
 void command_queue(struct commands *commands, struct command *command, struct node *dir)
 {
 	struct queue *queue = queue_get(commands, dir);
 
+	commands_stir(commands->fs);
 	command->queue = queue;
 	if (command->kind != COMMAND_REVEAL) {
 		command->queued_ms = loop_now_ms(commands->fs->loop);
@@ -201,12 +192,82 @@ void command_unqueue(struct commands *commands, struct command *command)
 	}
 }
 
+/* ---- changes of names ---- */
+
+void commands_add_created(struct commands *commands, struct node *dir, struct bytes path)
+{
+	struct command *command = command_new(commands, COMMAND_CREATED, dir, path, NULL, NULL);
+
+	command_find_in(command, &commands->births);
+	command_queue(commands, command, dir);
+}
+
+/* Pair a DELETED with the CREATED that still waits, if there is one: both will be raised. */
+static void meet_birth(struct commands *commands, struct command *deleted)
+{
+	struct command *created = command_find(&commands->births, bytes_of_text(deleted->path));
+
+	if (!created)
+		return;
+	command_find_no_more(created);
+	created->pair = deleted;
+	deleted->pair = created;
+}
+
+void commands_add_deleted(struct commands *commands, struct node *dir, struct bytes path,
+			  struct node *node, bool was_dir)
+{
+	struct command *command = command_new(commands, COMMAND_DELETED, dir, path, NULL, node);
+
+	command->is_dir = was_dir;
+	command_find_in(command, &commands->ends);
+	meet_birth(commands, command);
+	command_queue(commands, command, dir);
+}
+
+void commands_add_modified(struct commands *commands, struct node *dir, struct bytes path)
+{
+	struct command *created = command_find(&commands->births, path);
+	struct command *command;
+
+	/* The CREATED will show this value, or, if that is gone by then, that there was one. */
+	if (created && !created->is_sent) {
+		created->has_data = true;
+		return;
+	}
+	if (command_find(&commands->changes, path))
+		return;
+	command = command_new(commands, COMMAND_MODIFIED, dir, path, NULL, NULL);
+	command_find_in(command, &commands->changes);
+	command_queue(commands, command, dir);
+}
+
+bool commands_add_difference(struct commands *commands, struct node *dir, struct bytes path,
+			     enum zk_event_type type)
+{
+	if (commands->off_reason)
+		return true;
+	if (commands->count >= INJECT_COUNT_MAX)
+		return false;
+	if (type == ZK_EVENT_NODE_CREATED)
+		commands_add_created(commands, dir, path);
+	else if (type == ZK_EVENT_NODE_DELETED)
+		commands_add_deleted(commands, dir, path, NULL, false);
+	else
+		commands_add_modified(commands, dir, path);
+	return true;
+}
+
+bool commands_are_drained(const struct commands *commands, const struct node *dir)
+{
+	return commands->count <= INJECT_COUNT_MAX / 2 && !node_is_behind(commands->fs, dir);
+}
+
 /* ---- all ---- */
 
 void commands_init(struct commands *commands, struct fs *fs)
 {
 	*commands = (struct commands){.fs = fs};
-	map_init(&commands->queues);
 	map_init(&commands->births);
 	map_init(&commands->changes);
 	map_init(&commands->ends);
@@ -219,7 +280,6 @@ void commands_release(struct commands *commands)
 {
 	ASSERT(commands->count == 0);
 	heap_release(&commands->order);
-	map_release(&commands->queues);
 	map_release(&commands->births);
 	map_release(&commands->changes);
 	map_release(&commands->ends);

@@ -10,6 +10,7 @@
 #include "src/base/list.h"
 #include "src/base/map.h"
 #include "src/base/msec.h"
+#include "src/zk/opcode.h"
 
 struct fs;
 struct helper;
@@ -75,7 +76,6 @@ struct command {
 };
 
 struct queue {
-	struct map_entry by_nodeid;
 	struct heap_entry order; /* by the sequence of the first command */
 	struct list turn;        /* in commands->turns */
 	struct list looked_at;   /* used by fs/events/turn.c alone */
@@ -90,7 +90,7 @@ struct queue {
 
 struct commands {
 	struct fs *fs;
-	struct map queues; /* by the directory's nodeid */
+	size_t queue_count;
 	/* By path: */
 	struct map births;  /* CREATED */
 	struct map changes; /* MODIFIED of files that had no node; later changes coalesce with it */
@@ -100,10 +100,16 @@ struct commands {
 	struct list to_ask; /* the queues that may have commands to ask ahead */
 	uint64_t sequence;
 	size_t count;
+	const char *off_reason; /* why inotify is off; or NULL */
 };
+
+enum { INJECT_COUNT_MAX = 100000 };
 
 void commands_init(struct commands *commands, struct fs *fs);
 void commands_release(struct commands *commands); /* the queues must be empty */
+
+/* Have inject_pump run after this input. Nothing is performed while a change is raised. */
+void commands_stir(struct fs *fs);
 
 /* A command that is in no queue yet. shown NULL: the name that path is shown by. */
 struct command *command_new(struct commands *commands, enum command_kind kind, struct node *dir,
@@ -128,8 +134,16 @@ void command_queue(struct commands *commands, struct command *command, struct no
 /* This frees the queue with its last command. */
 void command_unqueue(struct commands *commands, struct command *command);
 
-/* NULL if no command waits in that directory. */
-struct queue *queue_find(const struct commands *commands, const struct node *dir);
+/* Queue a change of path in dir, or merge it with one that waits. */
+void commands_add_created(struct commands *commands, struct node *dir, struct bytes path);
+void commands_add_deleted(struct commands *commands, struct node *dir, struct bytes path,
+			  struct node *node, bool was_dir);
+void commands_add_modified(struct commands *commands, struct node *dir, struct bytes path);
+/* One of those three. False: too many wait. */
+bool commands_add_difference(struct commands *commands, struct node *dir, struct bytes path,
+			     enum zk_event_type type);
+/* Whether all that waits for this directory has been raised, and more may be queued. */
+bool commands_are_drained(const struct commands *commands, const struct node *dir);
 
 static inline struct command *queue_first(const struct queue *queue)
 {
@@ -143,9 +157,6 @@ void queue_rewind(struct commands *commands, struct queue *queue);
 
 /* NULL where changes of dir (or NULL) are left out: inotify is off, or too many wait. */
 struct commands *inject_commands_for(struct fs *fs, struct node *dir);
-
-/* Whether dir is where the command moves something to, or has taken that directory's path. */
-bool command_moves_into(const struct command *command, const struct node *dir);
 
 /* The command that is with the notifier, or NULL; the notifier, NULL before it is attached. */
 struct command *inject_current(const struct fs *fs);

@@ -111,17 +111,18 @@ static bool probe(struct compare_item *item)
 	struct zk_request request;
 	uint64_t id;
 
-	if (!item->lacks_attrs || item->is_named || item->is_dir || fs->znodes.one_shot)
+	if (!item->lacks_attrs || item->is_named || item->is_dir || fs->cache->one_shot)
 		return false;
 	zk_request_exists(&request, bytes_of_text(item->path), false);
-	return client_submit(fs->client, &request, on_probe, item, &id) == 0;
+	return fetch_submit(fs, &request, on_probe, item, &id) == 0;
 }
 
 static void ask(struct compare_item *item)
 {
-	const struct znode *znode = znode_peek(item->compare->fs, bytes_of_text(item->path));
+	const struct znode *znode =
+		znode_peek(fs_cache(item->compare->fs), bytes_of_text(item->path));
 
-	item->lacks_attrs = !znode || !znode->attrs_czxid;
+	item->lacks_attrs = !znode || !znode->attrs_of.czxid;
 	note_asked(item);
 	if (!probe(item))
 		ask_cache(item);
@@ -142,9 +143,9 @@ static struct compare_item *add_node(struct compare *compare, const struct node 
 static void begin_walk(struct compare *compare)
 {
 	compare->phase = COMPARE_NODES;
-	map_cursor_begin(&compare->cursor, &compare->fs->nodes.by_id);
-	if (compare->fs->session_live)
-		znode_start_over(compare->fs);
+	map_cursor_begin(&compare->cursor, &compare->fs->nodes->by_id);
+	if (compare->fs->session.is_live)
+		znode_start_over(fs_cache(compare->fs));
 }
 
 static void end_visits(struct compare *compare)
@@ -157,7 +158,8 @@ static void end_visits(struct compare *compare)
 static void visit_next_node(struct compare *compare)
 {
 	struct map_entry *entry = map_cursor_take(&compare->cursor);
-	const struct node *node = entry ? node_of_slot(compare->fs, node_slot_at(entry)) : NULL;
+	const struct node *node =
+		entry ? node_of_slot(compare->fs->nodes, node_slot_at(entry)) : NULL;
 
 	if (!node || node->nodeid >= compare->end_nodeid) {
 		compare_add_forgotten(compare);
@@ -172,24 +174,45 @@ static void visit_next_node(struct compare *compare)
 	compare->dirs[compare->dir_count++] = node->nodeid;
 }
 
-void compare_detaching(struct compare *compare, const struct node *node)
+static void take_detached(struct compare *compare, const struct node_record *record)
 {
-	if (compare->phase != COMPARE_COMPLETE && node->nodeid > compare->visited_nodeid &&
-	    compare_takes_node(compare, node) &&
-	    !compare_was_told(compare, ZK_EVENT_NODE_DELETED, bytes_of_text(node->path)))
-		(void)add_node(compare, node);
+	struct bytes path = bytes_of_text(record->path);
+	struct compare_item *item;
+
+	if (compare->phase == COMPARE_COMPLETE || record->nodeid <= compare->visited_nodeid ||
+	    record->nodeid >= compare->end_nodeid ||
+	    compare_was_told(compare, ZK_EVENT_NODE_DELETED, path))
+		return;
+	item = compare_add(compare, path);
+	item->czxid = record->czxid;
+	item->mzxid = record->mzxid;
+	item->is_dir = record->is_dir;
 }
 
-void compare_relisting(struct compare *compare, const struct znode *znode)
+void compare_take_records(struct compare *compare)
 {
-	if (compare->phase != COMPARE_COMPLETE || !compare->fs->session_live)
-		compare_keep_list(compare, znode);
+	struct fs *fs = compare->fs;
+	struct cache_output *output;
+	struct node_record *record;
+
+	while ((output = cache_next_of(fs->cache, CACHE_OLD_LIST))) {
+		if (compare->phase != COMPARE_COMPLETE || !fs->session.is_live)
+			compare_keep_list(compare, znode_path(output->znode), &output->old.children,
+					  output->old.list.pzxid);
+		cache_finish(fs->cache, output);
+	}
+	while ((record = node_next_record(&fs->nodes->detach_records))) {
+		take_detached(compare, record);
+		free(record);
+	}
+	compare_take_forgotten(compare);
 }
 
 static void on_list(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct compare_item *item = data;
 
+	compare_take_records(item->compare);
 	if (is_of_this_round(item) && code == ZK_OK)
 		compare_begin_names(item->compare, bytes_of_text(item->path), znode);
 	note_answered(item);
@@ -198,7 +221,8 @@ static void on_list(void *data, int32_t code, int error, struct znode *znode)
 /* The names come last, so that a node which the kernel forgets before its turn is one of them. */
 static void list_next_dir(struct compare *compare)
 {
-	const struct node *dir = node_find(compare->fs, compare->dirs[compare->listed_count++]);
+	const struct node *dir =
+		node_find(compare->fs->nodes, compare->dirs[compare->listed_count++]);
 	struct compare_item *item;
 
 	if (!compare_takes_node(compare, dir))
@@ -214,7 +238,8 @@ static void list_next_dir(struct compare *compare)
 static struct compare_item *add_name(struct compare *compare,
 				     const struct zk_changed_znode *changed)
 {
-	const struct node *dir = node_of_path_live(compare->fs, zk_path_parent(changed->path));
+	const struct node *dir =
+		node_of_path_live(compare->fs->nodes, zk_path_parent(changed->path));
 	struct compare_item *item;
 
 	if (!dir || !node_is_dir(dir) || name_is_contender(zk_path_name(changed->path)))
@@ -231,11 +256,11 @@ static struct compare_item *add_name(struct compare *compare,
 
 static void take_changed(struct compare *compare, const struct zk_changed_znode *changed)
 {
-	const struct node *node = node_of_path(compare->fs, changed->path);
+	const struct node *node = node_of_path(compare->fs->nodes, changed->path);
 	struct compare_item *item = compare_takes_node(compare, node) ? add_node(compare, node)
 								      : add_name(compare, changed);
 
-	znode_outdate(compare->fs, changed);
+	znode_outdate(fs_cache(compare->fs), changed);
 	if (!item && changed->kind != ZK_CHANGED_CHILDREN)
 		compare_drop_forgotten(compare, changed->path);
 	if (!item)
@@ -276,7 +301,7 @@ static void take_answer(struct compare *compare, const struct zk_reply *reply)
 	for (size_t at = 0; zk_changed_next(&answer.znodes, &at, &changed);)
 		if (zk_path_is_within(changed.path, bytes_of_text(compare->fs->root_path)))
 			take_changed(compare, &changed);
-	znode_resume(compare->fs);
+	znode_resume(fs_cache(compare->fs));
 	end_visits(compare);
 }
 
@@ -305,7 +330,7 @@ static bool ask_what_changed(struct compare *compare)
 
 	zk_request_changed(&request, &question);
 	request.connection_bound = true;
-	if (client_submit(fs->client, &request, on_changed, item, &id) < 0) {
+	if (fetch_submit(fs, &request, on_changed, item, &id) < 0) {
 		compare_item_free(item);
 		return false;
 	}
@@ -354,8 +379,10 @@ static void await_next_turn(struct compare *compare)
 /* False: nothing is left to do but to wait for answers. */
 static bool step(struct compare *compare)
 {
-	struct list *first = list_first(&compare->waiting);
+	struct list *first;
 
+	compare_take_records(compare);
+	first = list_first(&compare->waiting);
 	if (first)
 		ask(list_item(first, struct compare_item, link));
 	else if (compare_next_name(compare))
@@ -414,7 +441,7 @@ void compare_went_back(struct compare *compare)
 {
 	compare_from(compare, 0);
 	compare->has_gone_back = true;
-	znode_forget_zxids(compare->fs);
+	znode_forget_zxids(fs_cache(compare->fs));
 }
 
 /* The cache can't be voided while the callers of a reply still wait for their entry. */
@@ -451,7 +478,7 @@ static bool was_restored(const struct compare *compare)
 static bool contradicts_node(const struct fs *fs, const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(znode->path);
-	const struct node *node = node_of_path(fs, path);
+	const struct node *node = node_of_path(fs->nodes, path);
 
 	/* Servers change the znodes below /zookeeper without transactions. */
 	if (!node || node->stat.pzxid == 0 || zk_path_is_system(path))
@@ -481,7 +508,7 @@ void compare_event(struct compare *compare, zxid_t zxid)
  */
 void compare_interrupted(struct compare *compare)
 {
-	struct znode_cache *cache = &compare->fs->znodes;
+	struct cache *cache = compare->fs->cache;
 	/* More events of the last transaction may have been on their way. */
 	zxid_t reached_zxid =
 		number_max(zk_client_watched_zxid(session_of(compare)), compare->event_zxid - 1);
@@ -511,17 +538,19 @@ void compare_from(struct compare *compare, zxid_t zxid)
 
 void compare_begin(struct compare *compare, bool may_resume)
 {
-	const struct znode_cache *cache = &compare->fs->znodes;
+	const struct cache *cache = compare->fs->cache;
+	/* Only a zkfsd limits lists. A new session asks too, because a refusal may be a sign. */
+	bool may_ask = cache->watched && cache->limits_lists && compare->seen_zxid != 0;
 
 	end_round(compare, COMPARE_INTERRUPTED);
 	note_told_zxid(compare);
 	compare->visited_nodeid = 0;
-	compare->end_nodeid = compare->fs->nodes.nodeid_next;
+	compare->end_nodeid = compare->fs->nodes->nodeid_next;
 	compare->steps_left = COMPARE_SLICE_STEPS;
 	compare->may_resume = may_resume;
-	/* Only a zkfsd limits lists. A new session asks too, because a refusal may be a sign. */
-	if (!cache->watched || !cache->limits_lists || compare->seen_zxid == 0 ||
-	    !znode_proof_compare_ids(compare->fs) || !ask_what_changed(compare))
+	if (may_ask)
+		znode_proof_compare_ids(fs_cache(compare->fs));
+	if (!may_ask || !ask_what_changed(compare))
 		begin_walk(compare);
 	advance(compare);
 }
@@ -533,13 +562,11 @@ bool compare_is_complete(const struct compare *compare)
 
 /* ---- life ---- */
 
-struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, void *data)
+struct compare *compare_new(struct fs *fs)
 {
 	struct compare *compare = mem_zalloc(sizeof(*compare));
 
 	compare->fs = fs;
-	compare->on_difference = on_difference;
-	compare->data = data;
 	list_init(&compare->waiting);
 	list_init(&compare->asked);
 	list_init(&compare->names);

@@ -45,12 +45,7 @@ enum {
 
 struct compare;
 
-/* A difference that no watch event has: a mv has deleted the file and created it again. */
-#define COMPARE_REPLACED ZK_EVENT_NONE
-
-typedef void (*compare_difference_fn)(void *data, enum zk_event_type type, struct bytes path);
-
-struct compare *compare_new(struct fs *fs, compare_difference_fn on_difference, void *data);
+struct compare *compare_new(struct fs *fs);
 void compare_free(struct compare *compare);
 
 /* The connection is lost: all changes that were seen until now have been told. */
@@ -58,7 +53,7 @@ void compare_interrupted(struct compare *compare);
 
 /* The next comparison reports what is newer than zxid. */
 void compare_from(struct compare *compare, zxid_t zxid);
-/* The next comparison is with another history. This also voids the zxids of the cache. */
+/* The next comparison is with another history, in which an equal zxid does not mean equal data. */
 void compare_went_back(struct compare *compare);
 /* Whether that comparison is due or under way. */
 bool compare_has_gone_back(const struct compare *compare);
@@ -70,11 +65,11 @@ void compare_begin(struct compare *compare, bool may_resume);
 void compare_event(struct compare *compare, zxid_t zxid);
 /* A reply has told the Stat of a znode, and its node has not taken that yet. */
 void compare_answered(struct compare *compare, const struct znode *znode);
-/* A node is about to be detached, or a list to be replaced, perhaps before it is compared. */
-void compare_detaching(struct compare *compare, const struct node *node);
-void compare_relisting(struct compare *compare, const struct znode *znode);
-/* The node of an existing znode is about to be freed. The latest COMPARE_NOTES_MAX are compared. */
-void compare_forgetting(struct compare *compare, struct bytes path, zxid_t czxid);
+/*
+ * Take the lists that were replaced and the nodes that were detached, perhaps before they were
+ * compared. Of the freed nodes of existing znodes, the latest COMPARE_NOTES_MAX are compared.
+ */
+void compare_take_records(struct compare *compare);
 /* That znode is known to be deleted. */
 void compare_drop_forgotten(struct compare *compare, struct bytes path);
 

@@ -9,7 +9,7 @@
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
-struct forgotten {
+struct unlisted {
 	struct map_entry by_path;
 	zxid_t czxid;
 	char path[];
@@ -18,10 +18,10 @@ struct forgotten {
 static void drop(struct compare *compare, struct map_entry *entry)
 {
 	map_remove(&compare->forgotten, entry);
-	free(map_item(entry, struct forgotten, by_path));
+	free(map_item(entry, struct unlisted, by_path));
 }
 
-void compare_drop_forgotten(struct compare *compare, struct bytes path)
+static void drop_path(struct compare *compare, struct bytes path)
 {
 	struct map_entry *entry = map_find(&compare->forgotten, path);
 
@@ -39,20 +39,17 @@ void compare_release_forgotten(struct compare *compare)
 /* A list that was read during a comparison may already lack a name that watchers know. */
 static bool is_listed(const struct compare *compare, struct bytes path, zxid_t czxid)
 {
-	const struct znode *dir = znode_peek(compare->fs, zk_path_parent(path));
+	const struct znode *dir = znode_peek(fs_cache(compare->fs), zk_path_parent(path));
 
-	return dir && dir->children_memory && czxid <= dir->children_pzxid &&
-	       (compare->phase == COMPARE_COMPLETE || dir->children_pzxid <= compare->seen_zxid);
+	return dir && dir->list.memory && czxid <= dir->list.pzxid &&
+	       (compare->phase == COMPARE_COMPLETE || dir->list.pzxid <= compare->seen_zxid);
 }
 
-void compare_forgetting(struct compare *compare, struct bytes path, zxid_t czxid)
+static void add(struct compare *compare, struct bytes path, zxid_t czxid)
 {
-	const struct fs *fs = compare->fs;
-	struct forgotten *forgotten;
+	struct unlisted *forgotten;
 
-	if (!fs->options->inotify || fs->znodes.one_shot || czxid == 0 || fs_is_root(fs, path))
-		return;
-	compare_drop_forgotten(compare, path);
+	drop_path(compare, path);
 	if (is_listed(compare, path, czxid))
 		return;
 	if (compare->forgotten.count >= COMPARE_NOTES_MAX)
@@ -63,16 +60,32 @@ void compare_forgetting(struct compare *compare, struct bytes path, zxid_t czxid
 	map_insert(&compare->forgotten, &forgotten->by_path, bytes_of_text(forgotten->path));
 }
 
+void compare_take_forgotten(struct compare *compare)
+{
+	struct node_record *record;
+
+	while ((record = node_next_record(&compare->fs->nodes->free_records))) {
+		add(compare, bytes_of_text(record->path), record->czxid);
+		free(record);
+	}
+}
+
+void compare_drop_forgotten(struct compare *compare, struct bytes path)
+{
+	compare_take_forgotten(compare);
+	drop_path(compare, path);
+}
+
 void compare_add_forgotten(struct compare *compare)
 {
 	map_for_each (&compare->forgotten, at) {
-		const struct forgotten *forgotten = map_item(at, struct forgotten, by_path);
+		const struct unlisted *forgotten = map_item(at, struct unlisted, by_path);
 		struct bytes path = bytes_of_text(forgotten->path);
 		struct compare_item *item;
 
 		/* Nobody watches the directory, or another way leads to the name. */
-		if (!node_of_path_live(compare->fs, zk_path_parent(path)) ||
-		    node_of_path_live(compare->fs, path) ||
+		if (!node_of_path_live(compare->fs->nodes, zk_path_parent(path)) ||
+		    node_of_path_live(compare->fs->nodes, path) ||
 		    is_listed(compare, path, forgotten->czxid)) {
 			drop(compare, at);
 			continue;

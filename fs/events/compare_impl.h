@@ -12,8 +12,9 @@
  *
  *	compare.c            which paths are compared, and when
  *	compare_names.c      the names of a directory, against its old list
- *	compare_forgotten.c  the names that have neither a node nor an old list
  *	compare_path.c       what the answer about one path means
+ *	compare_forgotten.c  the names that have neither a node nor an old list
+ *	compare_notes.c      what has been told, or done by this mount
  */
 enum compare_phase {
 	COMPARE_COMPLETE,
@@ -43,8 +44,6 @@ struct compare_item {
 
 struct compare {
 	struct fs *fs;
-	compare_difference_fn on_difference;
-	void *data;
 	enum compare_phase phase;
 	unsigned round; /* answers of an interrupted round are not used */
 
@@ -81,7 +80,23 @@ struct compare {
 	struct map told;          /* of what was told during a comparison */
 };
 
-/* ---- compare_path.c ---- */
+/* ---- compare_notes.c ---- */
+
+/* A note about a path; each map of notes uses some of the fields. */
+struct compare_note {
+	struct map_entry by_path;
+	unsigned told; /* events, as 1 << enum zk_event_type */
+	/* The outcome of own writes; zxid 0: not known. */
+	bool is_gone;
+	bool is_made; /* with czxid */
+	zxid_t czxid;
+	zxid_t mzxid;
+	char path[];
+};
+
+struct compare_note *compare_find_note(const struct map *notes, struct bytes path);
+void compare_clear_notes(struct map *notes);
+bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path);
 
 /* Make an item, at the end of compare->waiting. */
 struct compare_item *compare_add(struct compare *compare, struct bytes path);
@@ -90,6 +105,8 @@ void compare_item_free(struct compare_item *item);
 /* Whether the node is live, and was there when the comparison began. node may be NULL. */
 bool compare_takes_node(const struct compare *compare, const struct node *node);
 
+/* ---- compare_path.c ---- */
+
 /* Whether the Stat alone shows that a file has nothing to tell. */
 bool compare_is_unchanged(const struct compare_item *item, const struct zk_stat *stat);
 /* Tell how the answer differs from what watchers know. */
@@ -97,20 +114,19 @@ void compare_answer(const struct compare_item *item, int32_t code, struct znode 
 /* A name that watchers may have known does not exist. It did at existed_zxid. */
 void compare_name_gone(struct compare *compare, struct bytes path, zxid_t existed_zxid);
 void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes path);
-bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path);
-
-void compare_clear_notes(struct map *notes);
 
 /* ---- compare_forgotten.c ---- */
 
+void compare_take_forgotten(struct compare *compare);
 /* Make an item for each of those names. */
 void compare_add_forgotten(struct compare *compare);
 void compare_release_forgotten(struct compare *compare);
 
 /* ---- compare_names.c ---- */
 
-/* The cached list of the znode is about to be replaced or dropped. */
-void compare_keep_list(struct compare *compare, const struct znode *znode);
+/* The cache has replaced or dropped this list. */
+void compare_keep_list(struct compare *compare, struct bytes path, const struct jute_strings *names,
+		       zxid_t pzxid);
 void compare_drop_lists(struct compare *compare);
 
 /* Begin to compare the names of a directory. dir is NULL for a root that is gone. */

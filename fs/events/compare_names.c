@@ -67,20 +67,19 @@ static void drop_old(struct compare *compare, struct copied_list *old)
 	free(old);
 }
 
-void compare_keep_list(struct compare *compare, const struct znode *znode)
+void compare_keep_list(struct compare *compare, struct bytes path, const struct jute_strings *names,
+		       zxid_t pzxid)
 {
-	struct bytes path = bytes_of_text(znode->path);
 	struct copied_list *old;
 
 	/* Watchers know nothing of a list that was read later. */
-	if (!znode->children_memory || znode->use_count == 0 || compare->fs->znodes.one_shot ||
-	    znode->children_pzxid > compare->told_zxid || find_old(compare, path))
+	if (pzxid > compare->told_zxid || find_old(compare, path))
 		return;
 	/* Without an empty list, the next one could be taken for the old one. A file needs none. */
-	if (znode->children.count == 0 && !node_of_key(compare->fs, NODE_DIR, path, NULL))
+	if (names->count == 0 && !node_of_key(compare->fs->nodes, NODE_DIR, path, NULL))
 		return;
-	old = copy_list(path, &znode->children);
-	old->pzxid = znode->children_pzxid;
+	old = copy_list(path, names);
+	old->pzxid = pzxid;
 	map_insert(&compare->old_lists, &old->by_path, bytes_of_text(old->path));
 }
 
@@ -98,7 +97,7 @@ void compare_drop_lists(struct compare *compare)
  */
 static bool has_watched_values(const struct compare *compare, const struct zk_stat *stat)
 {
-	return stat->num_children > 0 && !compare->fs->znodes.one_shot &&
+	return stat->num_children > 0 && !compare->fs->cache->one_shot &&
 	       !inject_off_reason(compare->fs);
 }
 
@@ -168,7 +167,7 @@ static void index_name(struct names *names, struct bytes name)
 static bool is_up_to_date(const struct compare *compare, const struct names *names)
 {
 	struct bytes path = bytes_of_text(names->new->path);
-	const struct zk_stat *stat = znode_peek_stat(compare->fs, path);
+	const struct zk_stat *stat = znode_peek_stat(fs_cache(compare->fs), path);
 
 	if (names->is_gone)
 		return !compare_was_told(compare, ZK_EVENT_NODE_CREATED, path);
@@ -199,11 +198,11 @@ static void take_name(struct compare *compare, struct names *names, struct bytes
 	}
 	text = zk_path_join(bytes_of_text(names->new->path), name);
 	path = bytes_of_text(text);
-	node = node_of_path(compare->fs, path);
-	if (!compare_takes_node(compare, node) && !(node && node_is_unborn(node))) {
+	node = node_of_path(compare->fs->nodes, path);
+	if (!compare_takes_node(compare, node) && !(node && node->open.is_unborn)) {
 		if (names->stage == ASKING)
 			add_name(compare, names, path,
-				 indexed ? indexed->is_old : compare->fs->znodes.one_shot);
+				 indexed ? indexed->is_old : compare->fs->cache->one_shot);
 		else if (is_up_to_date(compare, names))
 			compare_name_gone(compare, path, names->old->pzxid);
 		else

@@ -1,109 +1,13 @@
 /* What the answer about one path means, given what has been told of it. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "fs/events/change_impl.h"
 #include "fs/events/compare_impl.h"
-#include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/code.h"
 #include "src/zk/rename_marker.h"
 
-/* A note about a path; each map of notes uses some of the fields. */
-struct note {
-	struct map_entry by_path;
-	unsigned told; /* events, as 1 << enum zk_event_type */
-	/* The outcome of own writes; zxid 0: not known. */
-	bool is_gone;
-	bool is_made; /* with czxid */
-	zxid_t czxid;
-	zxid_t mzxid;
-	char path[];
-};
-
-/* ---- items ---- */
-
-struct compare_item *compare_add(struct compare *compare, struct bytes path)
-{
-	struct compare_item *item = mem_zalloc(sizeof(*item) + bytes_size(path) + 1);
-
-	item->compare = compare;
-	memcpy(item->path, path.data, bytes_size(path));
-	list_init(&item->link);
-	list_append(&compare->waiting, &item->link);
-	return item;
-}
-
-void compare_item_free(struct compare_item *item)
-{
-	list_remove(&item->link);
-	free(item);
-}
-
-bool compare_takes_node(const struct compare *compare, const struct node *node)
-{
-	return node && node->nodeid < compare->end_nodeid && node->attached && node_is_live(node) &&
-	       (node->kind == NODE_FILE || node->kind == NODE_DIR) && !node_is_unborn(node);
-}
-
-/* ---- notes ---- */
-
-static struct note *note_find(const struct map *notes, struct bytes path)
-{
-	struct map_entry *entry = map_find(notes, path);
-
-	return entry ? map_item(entry, struct note, by_path) : NULL;
-}
-
-static void note_drop(struct map *notes, struct note *note)
-{
-	map_remove(notes, &note->by_path);
-	free(note);
-}
-
-void compare_clear_notes(struct map *notes)
-{
-	map_for_each (notes, at)
-		note_drop(notes, map_item(at, struct note, by_path));
-}
-
-static struct note *note_get(struct map *notes, struct bytes path)
-{
-	struct note *note = note_find(notes, path);
-
-	if (note)
-		return note;
-	if (notes->count >= COMPARE_NOTES_MAX)
-		note_drop(notes, map_item(map_first(notes), struct note, by_path));
-	note = mem_zalloc(sizeof(*note) + bytes_size(path) + 1);
-	memcpy(note->path, path.data, bytes_size(path));
-	map_insert(notes, &note->by_path, bytes_of_text(note->path));
-	return note;
-}
-
-/* ---- own writes ---- */
-
-void compare_own(struct compare *compare, enum zk_event_type kind, struct bytes path,
-		 const struct zk_stat *stat)
-{
-	struct note *own;
-
-	if (kind == ZK_EVENT_NODE_CREATED)
-		path_ring_remove(&compare->deleted, path);
-	if (compare->phase == COMPARE_COMPLETE)
-		return;
-	own = note_get(&compare->own, path);
-	if (kind != ZK_EVENT_NODE_DATA_CHANGED) {
-		own->is_gone = kind == ZK_EVENT_NODE_DELETED;
-		own->is_made = kind == ZK_EVENT_NODE_CREATED;
-		own->czxid = stat ? stat->czxid : 0;
-	}
-	own->mzxid = stat ? stat->mzxid : 0;
-}
-
 static bool is_gone_by_us(const struct compare *compare, struct bytes path)
 {
-	const struct note *own = note_find(&compare->own, path);
+	const struct compare_note *own = compare_find_note(&compare->own, path);
 
 	return own && own->is_gone;
 }
@@ -111,7 +15,7 @@ static bool is_gone_by_us(const struct compare *compare, struct bytes path)
 static bool is_made_by_us(const struct compare *compare, struct bytes path,
 			  const struct zk_stat *stat)
 {
-	const struct note *own = note_find(&compare->own, path);
+	const struct compare_note *own = compare_find_note(&compare->own, path);
 
 	return own && own->is_made && (own->czxid == 0 || own->czxid == stat->czxid);
 }
@@ -119,36 +23,9 @@ static bool is_made_by_us(const struct compare *compare, struct bytes path,
 static bool is_changed_by_us(const struct compare *compare, struct bytes path,
 			     const struct zk_stat *stat)
 {
-	const struct note *own = note_find(&compare->own, path);
+	const struct compare_note *own = compare_find_note(&compare->own, path);
 
 	return own && !own->is_gone && (own->mzxid == 0 || own->mzxid == stat->mzxid);
-}
-
-/* ---- what has been told ---- */
-
-void compare_told(struct compare *compare, enum zk_event_type type, struct bytes path)
-{
-	if (compare->phase != COMPARE_COMPLETE)
-		note_get(&compare->told, path)->told |= 1u << type;
-}
-
-bool compare_was_told(const struct compare *compare, enum zk_event_type type, struct bytes path)
-{
-	const struct note *note = note_find(&compare->told, path);
-
-	return note && (note->told & 1u << type);
-}
-
-void compare_deleted(struct compare *compare, struct bytes path)
-{
-	zxid_t zxid = zk_client_last_zxid(client_session(compare->fs->client));
-
-	path_ring_add(&compare->deleted, path, number_max(zxid, compare->event_zxid));
-}
-
-void compare_created(struct compare *compare, struct bytes path)
-{
-	path_ring_remove(&compare->deleted, path);
 }
 
 static zxid_t existed_zxid_of(const struct compare_item *item)
@@ -167,14 +44,7 @@ static bool was_end_told(const struct compare_item *item)
 void compare_tell(struct compare *compare, enum zk_event_type type, struct bytes path)
 {
 	compare_told(compare, type, path);
-	compare->on_difference(compare->data, type, path);
-}
-
-/* ---- differences ---- */
-
-bool compare_has_gone_back(const struct compare *compare)
-{
-	return compare->has_gone_back;
+	change_take_difference(compare->fs, type, path);
 }
 
 static bool is_changed(const struct compare_item *item, const struct zk_stat *stat)
@@ -224,11 +94,11 @@ static bool take_replacement(const struct compare_item *item, const struct zk_st
 	struct fs *fs = item->compare->fs;
 	struct bytes path = bytes_of_text(item->path);
 
-	if (!rename_marker_is_shown_by_new(stat) || fs->znodes.one_shot ||
-	    change_own_find(fs->change, path) || is_gone_by_us(item->compare, path) ||
+	if (!rename_marker_is_shown_by_new(stat) || fs->cache->one_shot ||
+	    change_own_find(fs->events.change, path) || is_gone_by_us(item->compare, path) ||
 	    compare_was_told(item->compare, ZK_EVENT_NODE_DELETED, path))
 		return false;
-	item->compare->on_difference(item->compare->data, COMPARE_REPLACED, path);
+	change_raise_replacement(fs, path);
 	return true;
 }
 
@@ -253,7 +123,7 @@ static void compare_name(const struct compare_item *item, struct znode *znode)
 	if (is_known(item, &znode->stat)) {
 		if (is_changed(item, &znode->stat))
 			compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
-		else if (znode->stat.pzxid > compare->seen_zxid && !compare->fs->znodes.one_shot)
+		else if (znode->stat.pzxid > compare->seen_zxid && !compare->fs->cache->one_shot)
 			change_check_forgotten(compare->fs, path);
 		compare_attrs(item, znode);
 		return;
@@ -296,7 +166,8 @@ static void compare_node(const struct compare_item *item, struct znode *znode)
 			compare_tell(compare, ZK_EVENT_NODE_CREATED, path);
 		return;
 	}
-	if (is_changed(item, stat) || (!item->is_dir && znode_is_shown_as_dir(compare->fs, znode)))
+	if (is_changed(item, stat) ||
+	    (!item->is_dir && znode_is_shown_as_dir(compare->fs->cache, znode)))
 		compare_tell(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
 	compare_attrs(item, znode);
 }

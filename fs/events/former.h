@@ -2,7 +2,6 @@
 #define FS_FORMER_H
 
 #include "src/base/bytes.h"
-#include "src/zk/opcode.h"
 #include "src/zk/zxid.h"
 
 struct fs;
@@ -31,7 +30,7 @@ enum { FORMER_COUNT_MAX = 16 };
 void former_replaced(struct fs *fs, struct bytes path, zxid_t zxid);
 
 /*
- * A znode_answered_fn: a Stat shows a mv (src/zk/rename_marker.h) or an unreported change. Any
+ * A Stat shows a mv (src/zk/rename_marker.h) or an unreported change. Any
  * multi that changes a value and a child leaves the Stat of a mv, also if it makes a directory.
  */
 void former_answered(struct fs *fs, struct znode *znode);
@@ -45,10 +44,6 @@ void former_answered(struct fs *fs, struct znode *znode);
  *
  * True: the request has to pause (fs/request/pause.h), and to ask again.
  */
-enum { FORMER_WAIT_MS = 200 };
 bool former_holds_back(const struct request *request, struct node *dir);
-
-/* The znode at path has changed or is deleted, whoever did it: raise that on its former inodes. */
-void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path);
 
 #endif

@@ -34,9 +34,8 @@ static bool is_at(const struct inject *inject, const struct node *node)
 
 	if (current && current->node == node)
 		return true;
-	for (struct map_entry *at = map_first(&inject->commands.queues); at;
-	     at = map_next(&inject->commands.queues, at)) {
-		struct queue *queue = map_item(at, struct queue, by_nodeid);
+	list_for_each (&inject->commands.turns, at) {
+		struct queue *queue = list_item(at, struct queue, turn);
 
 		list_for_each (&queue->commands, link) {
 			struct command *command = list_item(link, struct command, link);
@@ -54,7 +53,7 @@ void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data)
 {
 	struct flush *flush;
 
-	if (!is_at(fs->inject, node)) {
+	if (!is_at(fs->events.inject, node)) {
 		then(data);
 		return;
 	}
@@ -63,7 +62,7 @@ void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data)
 	flush->node = node;
 	flush->then = then;
 	flush->data = data;
-	list_append(&fs->inject->flushes, &flush->link);
+	list_append(&fs->events.inject->flushes, &flush->link);
 }
 
 /* Run those who wait for node; for NULL, all. */
@@ -105,46 +104,42 @@ static void drop_all(struct inject *inject)
 
 static void attach_is_over(struct inject *inject)
 {
-	void (*then)(void *data) = inject->on_attached;
+	void (*then)(void *data) = inject->then;
 
-	inject->on_attached = NULL;
+	inject->then = NULL;
 	if (then)
-		then(inject->on_attached_data);
+		then(inject->data);
 }
 
 /* Turn inotify off for good, and let nobody wait for it any more. */
 static void turn_off(struct inject *inject, const char *reason)
 {
-	if (inject->off_reason)
+	if (inject->commands.off_reason)
 		return;
-	inject->off_reason = reason;
+	inject->commands.off_reason = reason;
 	if (inject->has_poll)
 		uv_poll_stop(&inject->poll);
 	inject->current = NULL;
+	inject->fs->events.move_target = NULL;
 	drop_all(inject);
-	if (!inject->fs->closing)
+	if (!inject->fs->ending.closing)
 		log_warn("inotify", "remote changes no longer raise inotify events: %s", reason);
 	attach_is_over(inject);
 }
 
-const char *inject_off_reason(const struct fs *fs)
-{
-	return fs->inject->off_reason;
-}
-
 const struct helper *inject_notifier(const struct fs *fs)
 {
-	return fs->inject->notifier;
+	return fs->events.inject->notifier;
 }
 
 struct command *inject_current(const struct fs *fs)
 {
-	return fs->inject->current;
+	return fs->events.inject->current;
 }
 
 const struct commands *inject_commands(const struct fs *fs)
 {
-	return &fs->inject->commands;
+	return &fs->events.inject->commands;
 }
 
 /* ---- performing ---- */
@@ -175,7 +170,7 @@ static void restore_name(struct inject *inject, const struct command *command)
 {
 	struct bytes path = bytes_of_text(command->path);
 	struct node *dir = command->to_dir ? command->to_dir : command->dir;
-	const struct node *node = node_of_path_live(inject->fs, path);
+	const struct node *node = node_of_path_live(inject->fs->nodes, path);
 
 	if (node && node_is_dir(node) && dir->kind == NODE_DIR && dir->attached && dir != node)
 		command_queue(&inject->commands,
@@ -203,6 +198,7 @@ static void command_done(struct inject *inject, struct command *command)
 	prefetch_forget(command);
 	command_unqueue(&inject->commands, command);
 	inject->current = NULL;
+	inject->fs->events.move_target = NULL;
 	if (command->node)
 		run_flushes(inject, command->node);
 	/* The name in .zkfs would keep the kernel from forgetting the inode. */
@@ -252,12 +248,13 @@ static struct node *target_dir(const struct fs *fs, const struct command *comman
 {
 	if (command->kind != COMMAND_REVEAL)
 		return command->to_dir;
-	return node_of_path(fs, zk_path_parent(bytes_of_text(command->path)));
+	return node_of_path(fs->nodes, zk_path_parent(bytes_of_text(command->path)));
 }
 
 static unsigned dir_move_count(const struct command *command)
 {
-	return command->dir->move_count + (command->to_dir ? command->to_dir->move_count : 0);
+	return command->dir->names.move_count +
+	       (command->to_dir ? command->to_dir->names.move_count : 0);
 }
 
 static void warn_of_long_path(struct inject *inject, const struct command *command)
@@ -282,7 +279,7 @@ static void perform(struct inject *inject, struct command *command)
 		.op = op_of(command),
 		.has_data = command->has_data,
 		.is_running = command->node &&
-			      (command->node->running_count > 0 || command->node->is_link),
+			      (command->node->open.running_count > 0 || command->node->is_link),
 		.looks_again = must_look_again(fs, command),
 		.dir = dir,
 		.name = command->shown,
@@ -302,10 +299,10 @@ static void perform(struct inject *inject, struct command *command)
 	command->has_stand_in = false;
 	command->dir_move_count = dir_move_count(command);
 	if (command->kind == COMMAND_FORMER)
-		command->node->former_waits = false;
+		command->node->events.former_waits = false;
 	if (command->kind == COMMAND_MODIFIED) {
 		/* A later change needs a command of its own. */
-		command->node->change_waits = false;
+		command->node->events.change_waits = false;
 		command_find_no_more(command);
 	}
 	if (err == -ENAMETOOLONG)
@@ -323,6 +320,7 @@ static void start(struct inject *inject, struct command *command)
 	if (result == PREFETCH_WAIT)
 		return;
 	inject->current = command;
+	inject->fs->events.move_target = command->to_dir;
 	if (result == PREFETCH_SKIP)
 		command_done(inject, command);
 	else
@@ -333,17 +331,15 @@ static void on_pass_over(uv_timer_t *timer)
 {
 	const struct inject *inject = timer->data;
 
-	inject_pump(inject->fs);
+	commands_stir(inject->fs);
 }
 
 void inject_pump(struct fs *fs)
 {
-	struct inject *inject = fs->inject;
+	struct inject *inject = fs->events.inject;
 
-	/* An answer from the cache, or a command that is skipped, can queue others. */
-	if (!inject || !inject->attached || inject->is_pumping || inject->prefetch.is_taking)
+	if (!inject->attached)
 		return;
-	inject->is_pumping = true;
 	while (inject->commands.count > 0 && !inject->current &&
 	       prefetch_may_ask(&inject->prefetch)) {
 		struct queue *queue = turn_next(&inject->commands);
@@ -355,13 +351,12 @@ void inject_pump(struct fs *fs)
 		start(inject, queue_first(queue));
 	}
 	prefetch_ask(&inject->prefetch);
-	inject->is_pumping = false;
 }
 
 void inject_resume(struct fs *fs)
 {
-	overflow_pump(fs->inject->overflow);
-	inject_pump(fs);
+	overflow_pump(fs->events.inject->overflow);
+	commands_stir(fs);
 }
 
 /* Other errors (ENOENT, EEXIST) mean that the kernel's state has moved on. */
@@ -382,7 +377,7 @@ static bool has_missed_inode(const struct command *command, int result)
 	const struct node *node = command->node;
 
 	return result < 0 && command->kind == COMMAND_DELETED && command->dir->kind == NODE_DIR &&
-	       !command->dir->attached && node && !node->attached && !node->is_unlinked;
+	       !command->dir->attached && node && !node->attached && !node->names.is_unlinked;
 }
 
 static void take_result(struct inject *inject, struct command *command, int result)
@@ -420,7 +415,7 @@ static void on_notifier(uv_poll_t *poll, int status, int events)
 	attach_is_over(inject);
 	if (inject->current)
 		take_result(inject, inject->current, result);
-	inject_pump(inject->fs);
+	commands_stir(inject->fs);
 }
 
 /* ---- life ---- */
@@ -430,13 +425,10 @@ struct inject *inject_new(struct fs *fs)
 	struct inject *inject = mem_zalloc(sizeof(*inject));
 
 	inject->fs = fs;
-	fs->on_unlocked = inject_pump;
-	fs->is_behind = inject_is_behind;
-	inject->off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
 	commands_init(&inject->commands, fs);
-	prefetch_init(&inject->prefetch, &inject->commands, inject_pump);
-	inject->count_max = INJECT_COUNT_MAX;
-	inject->overflow = overflow_new(fs, inject_raise_difference, inject_is_drained, inject);
+	inject->commands.off_reason = fs->options->inotify ? NULL : "the mount option noinotify";
+	prefetch_init(&inject->prefetch, &inject->commands);
+	inject->overflow = overflow_new(&inject->commands);
 	list_init(&inject->flushes);
 	uv_timer_init(&fs->loop->uv, &inject->pass_over);
 	inject->pass_over.data = inject;
@@ -447,12 +439,12 @@ struct inject *inject_new(struct fs *fs)
 void inject_attach(struct fs *fs, struct helper *notifier, const char *dir,
 		   void (*then)(void *data), void *data)
 {
-	struct inject *inject = fs->inject;
+	struct inject *inject = fs->events.inject;
 	struct notifier_command attach = {.op = NOTIFIER_ATTACH, .dir = dir};
 
-	inject->on_attached = then;
-	inject->on_attached_data = data;
-	if (inject->off_reason) {
+	inject->then = then;
+	inject->data = data;
+	if (inject->commands.off_reason) {
 		attach_is_over(inject);
 		return;
 	}
@@ -485,7 +477,7 @@ void inject_free(struct inject *inject)
 	prefetch_release(&inject->prefetch);
 	overflow_free(inject->overflow);
 	commands_release(&inject->commands);
-	inject->fs->inject = NULL;
+	inject->fs->events.inject = NULL;
 	if (inject->has_poll)
 		uv_close((uv_handle_t *)&inject->poll, on_closed);
 	uv_close((uv_handle_t *)&inject->pass_over, on_closed);

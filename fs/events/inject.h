@@ -24,8 +24,6 @@
  *     FLUSH of a file that was created in a mode directory, and that to the OPEN of
  *     a program that is about to run.
  */
-enum { INJECT_COUNT_MAX = 100000 };
-
 struct inject *inject_new(struct fs *fs);
 void inject_free(struct inject *inject);
 
@@ -62,6 +60,8 @@ void inject_attrs(struct fs *fs, struct node *dir, struct bytes path);
  * (fs/events/former.h). No directory gets the event.
  */
 void inject_former(struct fs *fs, struct node *node, enum zk_event_type type);
+/* The znode at path has changed or is deleted, whoever did it: raise that on its former inodes. */
+void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path);
 /*
  * Raise IN_MOVED_FROM and IN_MOVED_TO, and nothing else: the kernel moves a stand-in, and
  * looks both names up again afterwards. A directory that isn't live is NULL. Where
@@ -77,13 +77,6 @@ bool inject_creates_predecessor(const struct fs *fs, struct bytes path, zxid_t c
 void inject_follow_dirs(struct fs *fs);
 /* The server is back. */
 void inject_resume(struct fs *fs);
-
-/*
- * Whether a change of this directory waits. The kernel may cache no name in it
- * then: a name that was deleted and made anew must be looked up by the notifier,
- * which would else delete the new one.
- */
-bool inject_is_behind(const struct fs *fs, const struct node *dir);
 
 /* Reveal a file that was created as mode_dir/shown: move the kernel's entry to its real name. */
 void inject_reveal(struct fs *fs, struct node *mode_dir, const char *shown, struct node *node);
@@ -104,7 +97,7 @@ bool inject_takes_open(struct fs *fs, fuse_req_t fuse, struct node *node,
 /* FLUSH and RELEASE carry no pid that can be trusted; fi->fh tells the notifier's handles. */
 bool inject_takes_handle(struct fs *fs, fuse_req_t fuse, struct fuse_file_info *fi);
 
-/* Go on: a lock that kept a directory waiting was released, or the notifier is idle. */
+/* Perform what may be performed. Only fs/session/drain.h calls this. */
 void inject_pump(struct fs *fs);
 
 #endif

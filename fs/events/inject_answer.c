@@ -14,6 +14,7 @@
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
+#include "fs/request/shown.h"
 #include "src/zk/path.h"
 
 /* fi->fh of the handles that the notifier has opened. */
@@ -75,7 +76,7 @@ static struct node *node_on_the_way(struct fs *fs, struct bytes path)
 	    node_is_dir(deleted->node) &&
 	    zk_path_is_within(bytes_of_text(current->dir->path), path))
 		return deleted->node;
-	return node_of_path(fs, path);
+	return node_of_path(fs->nodes, path);
 }
 
 /* The known node of a name that the current command isn't about: a directory on the way, say. */
@@ -89,11 +90,11 @@ static struct node *known_child(struct fs *fs, struct node *dir, const char *sho
 	if (place.kind == PLACE_ZNODE)
 		node = node_on_the_way(fs, bytes_of_text(place.path));
 	else if (place.kind == PLACE_MODE)
-		node = node_of_key(fs, NODE_MODE, bytes_of_text(place.path), &place.mode);
+		node = node_of_key(fs->nodes, NODE_MODE, bytes_of_text(place.path), &place.mode);
 	else if (place.kind == PLACE_DATA)
-		node = node_of_key(fs, NODE_DATA, bytes_of_text(place.path), NULL);
+		node = node_of_key(fs->nodes, NODE_DATA, bytes_of_text(place.path), NULL);
 	else if (place.kind == PLACE_ZKFS)
-		node = node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0);
+		node = node_get(fs->nodes, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0);
 	free(place.path);
 	return node;
 }
@@ -115,7 +116,7 @@ static bool is_target(const struct fs *fs, const struct node *dir, const char *s
 	const struct command *current = inject_current(fs);
 	char target[NAME_SIZE_MAX + 1];
 
-	if (!command_moves_into(current, dir))
+	if (!node_is_move_target(fs, dir))
 		return false;
 	place_shown_name(fs, bytes_of_text(current->path), target);
 	return strcmp(target, shown) == 0;
@@ -135,7 +136,8 @@ bool inject_takes_lookup(struct fs *fs, fuse_req_t fuse, struct node *dir, const
 	if (!command)
 		node = is_target(fs, dir, shown) ? NULL : known_child(fs, dir, shown);
 	else if (command->kind == COMMAND_LOOKUP)
-		node = dir->attached ? node_of_path_live(fs, bytes_of_text(command->path)) : NULL;
+		node = dir->attached ? node_of_path_live(fs->nodes, bytes_of_text(command->path))
+				     : NULL;
 	else if (command->has_stand_in)
 		node = command_tombstone(fs, command);
 	else
@@ -190,10 +192,8 @@ static struct node *short_lived(struct fs *fs, struct command *command, enum nod
 	if (deleted->node && deleted->node->kind == kind &&
 	    deleted->node->is_link == command->is_link && !has_left_name(command, deleted->node))
 		return deleted->node;
-	if (deleted->node)
-		node_drop(fs, deleted->node);
-	deleted->node = node_new_detached(fs, kind, bytes_of_text(command->path));
-	node_hold(deleted->node);
+	node_drop(fs->nodes, deleted->node);
+	deleted->node = node_hold(node_new_detached(fs->nodes, kind, bytes_of_text(command->path)));
 	deleted->is_dir = kind == NODE_DIR;
 	return deleted->node;
 }
@@ -202,8 +202,8 @@ static struct node *short_lived(struct fs *fs, struct command *command, enum nod
 static zxid_t newest_czxid(const struct fs *fs, const struct command *command)
 {
 	struct bytes path = bytes_of_text(command->path);
-	const struct zk_stat *stat = znode_peek_stat(fs, path);
-	const struct node *node = node_of_path(fs, path);
+	const struct zk_stat *stat = znode_peek_stat(fs_cache(fs), path);
+	const struct node *node = node_of_path(fs->nodes, path);
 
 	if (stat)
 		return stat->czxid;
@@ -220,11 +220,11 @@ static struct node *created_node(struct fs *fs, struct command *command, enum no
 	command->is_missing |= command->czxid && command->czxid != czxid;
 	/* The type is only a guess, and another znode may have the path by now. */
 	if (command->is_missing)
-		return node_new_detached(fs, kind, path);
+		return node_new_detached(fs->nodes, kind, path);
 	/* The directory was replaced, so the path leads into another one. */
-	if (node_of_path(fs, zk_path_parent(path)) != command->dir)
-		return node_new_detached(fs, kind, path);
-	return node_get(fs, kind, path, NULL, czxid);
+	if (node_of_path(fs->nodes, zk_path_parent(path)) != command->dir)
+		return node_new_detached(fs->nodes, kind, path);
+	return node_get(fs->nodes, kind, path, NULL, czxid);
 }
 
 bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const char *shown,
@@ -244,11 +244,12 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	}
 	command->node = created_node(fs, command, S_ISDIR(mode) ? NODE_DIR : NODE_FILE);
 	/* The notifier opens the new file for writing, which a running program would refuse. */
-	if (command->node->running_count > 0 ||
+	if (command->node->open.running_count > 0 ||
 	    (node_is_live(command->node) && command->node->is_link != S_ISLNK(mode)))
-		command->node = node_new_detached(fs, NODE_FILE, bytes_of_text(command->path));
+		command->node =
+			node_new_detached(fs->nodes, NODE_FILE, bytes_of_text(command->path));
 	/* The kernel can check another user's open against the mode in this answer. */
-	if (attrs_are_blank(&command->node->attrs) && !node_is_unborn(command->node))
+	if (attrs_are_blank(&command->node->attrs) && !command->node->open.is_unborn)
 		command->node->attrs = command->attrs;
 	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;

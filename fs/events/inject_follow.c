@@ -21,7 +21,7 @@ static char *new_path(const struct command *command)
 	const struct node *dir = dir_of(command);
 	struct bytes path = bytes_of_text(command->path);
 
-	if (dir->move_count == 0)
+	if (dir->names.move_count == 0)
 		return NULL;
 	if (command->node && command->node->kind == NODE_DATA)
 		return bytes_equal_text(path, dir->path) ? NULL : mem_strdup(dir->path);
@@ -57,7 +57,7 @@ static struct follower follow(struct commands *commands, struct command *command
 /* All leave their paths first: in an exchange, the new path of one is the old path of another. */
 void inject_follow_dirs(struct fs *fs)
 {
-	struct commands *commands = &fs->inject->commands;
+	struct commands *commands = &fs->events.inject->commands;
 	struct follower *followers;
 	size_t count = 0;
 

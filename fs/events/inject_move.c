@@ -14,7 +14,7 @@
 
 static struct node *hold_aside(struct fs *fs)
 {
-	struct node *aside = node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0);
+	struct node *aside = node_get(fs->nodes, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0);
 
 	node_hold(aside);
 	return aside;
@@ -30,18 +30,34 @@ void inject_former(struct fs *fs, struct node *node, enum zk_event_type type)
 	struct node *dir;
 	char shown[32];
 
-	if (!commands || !node_is_live(node) || (node->former_waits && !is_end))
+	if (!commands || !node_is_live(node) || (node->events.former_waits && !is_end))
 		return;
-	node->former_waits |= !is_end;
+	node->events.former_waits |= !is_end;
 	aside = hold_aside(fs);
 	(void)snprintf(shown, sizeof(shown), "%" PRIu64, node->nodeid);
-	dir = fs_is_root(fs, path) ? NULL : node_of_path(fs, zk_path_parent(path));
+	dir = fs_is_root(fs, path) ? NULL : node_of_path(fs->nodes, zk_path_parent(path));
 	command = command_new(commands, is_end ? COMMAND_DELETED : COMMAND_FORMER, aside, path,
 			      shown, node);
 	command->is_dir = node_is_dir(node);
 	command_queue(commands, command, dir ? dir : aside);
-	inject_pump(fs);
-	node_drop(fs, aside);
+	node_drop(fs->nodes, aside);
+}
+
+void former_tell(struct fs *fs, enum zk_event_type type, struct bytes path)
+{
+	struct znode *znode = znode_peek(fs_cache(fs), path);
+
+	if (!znode || list_is_empty(&znode->formers) || type == ZK_EVENT_NODE_CREATED)
+		return;
+	znode = znode_use(fs_cache(fs), path);
+	list_for_each_safe (&znode->formers, at) {
+		struct node *node = list_item(at, struct node, events.former_link);
+
+		if (type == ZK_EVENT_NODE_DELETED)
+			node_leave_formers(fs->nodes, node);
+		inject_former(fs, node, type);
+	}
+	znode_unuse(fs->cache, znode);
 }
 
 void inject_replaced(struct fs *fs, struct node *dir, struct bytes path, struct node *node)
@@ -60,7 +76,6 @@ void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
 	if (!commands)
 		return;
 	command_queue(commands, command_new(commands, COMMAND_ATTRS, dir, path, NULL, NULL), dir);
-	inject_pump(fs);
 }
 
 void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct node *to_dir,
@@ -79,14 +94,12 @@ void inject_moved(struct fs *fs, struct node *dir, struct bytes path, struct nod
 		place_shown_name(fs, path, shown);
 	command = command_new(commands, COMMAND_MOVED, dir ? dir : aside, to_path, shown, NULL);
 	command->is_dir = is_dir;
-	command->to_dir = to_dir ? to_dir : aside;
-	node_hold(command->to_dir);
+	command->to_dir = node_hold(to_dir ? to_dir : aside);
 	command_queue(commands, command, dir ? dir : to_dir);
 	if (dir && to_dir && dir != to_dir) {
 		command->pair = command_new(commands, COMMAND_ARRIVAL, to_dir, to_path, NULL, NULL);
 		command->pair->pair = command;
 		command_queue(commands, command->pair, to_dir);
 	}
-	inject_pump(fs);
-	node_drop(fs, aside);
+	node_drop(fs->nodes, aside);
 }

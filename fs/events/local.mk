@@ -1,4 +1,5 @@
 fs_libfs_a_SOURCES += \
+	%D%/audience.c %D%/audience.h \
 	%D%/change.c %D%/change.h \
 	%D%/change_forgotten.c \
 	%D%/change_impl.h \
@@ -9,6 +10,7 @@ fs_libfs_a_SOURCES += \
 	%D%/compare_forgotten.c \
 	%D%/compare_impl.h \
 	%D%/compare_names.c \
+	%D%/compare_notes.c \
 	%D%/compare_path.c \
 	%D%/event_line.c %D%/event_line.h \
 	%D%/former.c %D%/former.h \
@@ -21,6 +23,7 @@ fs_libfs_a_SOURCES += \
 	%D%/moves.c %D%/moves.h \
 	%D%/new_calls.c %D%/new_calls.h \
 	%D%/notifier.c %D%/notifier.h \
+	%D%/old_names.c \
 	%D%/overflow.c %D%/overflow.h \
 	%D%/path_ring.c %D%/path_ring.h \
 	%D%/prefetch.c %D%/prefetch.h \

@@ -55,7 +55,7 @@ static void begin_run(struct run *run, struct bytes target, zxid_t zxid)
 static struct node *live_dir_of(struct fs *fs, struct bytes path)
 {
 	struct node *dir =
-		fs_is_root(fs, path) ? NULL : node_of_path_live(fs, zk_path_parent(path));
+		fs_is_root(fs, path) ? NULL : node_of_path_live(fs->nodes, zk_path_parent(path));
 
 	return dir && node_is_dir(dir) ? dir : NULL;
 }
@@ -63,7 +63,7 @@ static struct node *live_dir_of(struct fs *fs, struct bytes path)
 static void take_move(struct fs *fs, const struct run *run, struct bytes source)
 {
 	struct bytes target = bytes_of_text(run->target);
-	const struct node *node = node_of_path(fs, target);
+	const struct node *node = node_of_path(fs->nodes, target);
 
 	if (run->replaces && node && node_is_dir(node))
 		return; /* the data of a directory was set */
@@ -154,8 +154,8 @@ static void take_source(struct moves *moves, struct bytes source)
 	struct bytes target = bytes_of_text(run->target);
 
 	/* The kernel has raised the events of an own rename. */
-	if (change_own_find(moves->fs->change, source) || zk_path_is_within(target, source) ||
-	    zk_path_is_within(source, target))
+	if (change_own_find(moves->fs->events.change, source) ||
+	    zk_path_is_within(target, source) || zk_path_is_within(source, target))
 		return;
 	if (run->has_marker ? run->source_hash == rename_marker_hash(source) : run->zxid > 0)
 		take_move(moves->fs, run, source);
@@ -172,10 +172,10 @@ static bool continues_creating(const struct run *run, struct bytes path, zxid_t 
 static void take_deleted(struct moves *moves, struct bytes path, zxid_t zxid)
 {
 	struct run *run = &moves->run;
-	struct node *node = node_of_path(moves->fs, path);
+	struct node *node = node_of_path(moves->fs->nodes, path);
 
 	if (node && (!run->target || run->zxid != zxid))
-		node->is_removed = true;
+		node->events.is_removed = true;
 	if (run->target && run->zxid == zxid) {
 		if (++run->deleted_count < run->count)
 			return;

@@ -24,10 +24,7 @@ struct marked {
 };
 
 struct overflow {
-	struct fs *fs;
-	overflow_raise_fn raise;
-	overflow_is_drained_fn is_drained;
-	void *data;
+	struct commands *commands;
 	struct map marked;
 };
 
@@ -48,7 +45,7 @@ static void end(struct marked *marked)
 	announced_free(marked->created);
 	announced_free(marked->deleted);
 	announced_free(marked->changed);
-	node_drop(overflow->fs, marked->dir);
+	node_drop(overflow->commands->fs->nodes, marked->dir);
 	free(marked);
 }
 
@@ -56,7 +53,8 @@ static bool raise_one(struct marked *marked, struct bytes name, enum zk_event_ty
 {
 	struct overflow *overflow = marked->overflow;
 	char *path = zk_path_join(bytes_of_text(marked->dir->path), name);
-	bool raised = overflow->raise(overflow->data, marked->dir, bytes_of_text(path), type);
+	bool raised =
+		commands_add_difference(overflow->commands, marked->dir, bytes_of_text(path), type);
 
 	marked->left_out = marked->left_out || !raised;
 	free(path);
@@ -115,10 +113,8 @@ static void on_list(void *data, int32_t code, int error, struct znode *znode)
 		return;
 	}
 	marked->left_out = false;
-	marked->asking = true; /* what is raised may end at once, and come back to overflow_pump */
 	raise_changed(marked);
 	announced_compare(marked->announced, &znode->children, raise_name, marked);
-	marked->asking = false;
 	if (!marked->left_out)
 		end(marked);
 }
@@ -128,8 +124,8 @@ static void ask(struct marked *marked)
 	if (marked->asking)
 		return;
 	marked->asking = true;
-	znode_get(marked->overflow->fs, bytes_of_text(marked->dir->path), ZNODE_CHILDREN, on_list,
-		  marked);
+	znode_get(marked->overflow->commands->fs, bytes_of_text(marked->dir->path), ZNODE_CHILDREN,
+		  on_list, marked);
 }
 
 void overflow_begin(struct overflow *overflow, struct node *dir)
@@ -215,7 +211,7 @@ static struct marked *next_to_ask(const struct overflow *overflow)
 		if (marked->asking || marked->failed)
 			continue;
 		if (!marked->dir->attached || !marked->announced ||
-		    overflow->is_drained(overflow->data, marked->dir))
+		    commands_are_drained(overflow->commands, marked->dir))
 			return marked;
 	}
 	return NULL;
@@ -232,15 +228,11 @@ void overflow_pump(struct overflow *overflow)
 		ask(marked);
 }
 
-struct overflow *overflow_new(struct fs *fs, overflow_raise_fn raise,
-			      overflow_is_drained_fn is_drained, void *data)
+struct overflow *overflow_new(struct commands *commands)
 {
 	struct overflow *overflow = mem_zalloc(sizeof(*overflow));
 
-	overflow->fs = fs;
-	overflow->raise = raise;
-	overflow->is_drained = is_drained;
-	overflow->data = data;
+	overflow->commands = commands;
 	map_init(&overflow->marked);
 	return overflow;
 }

@@ -1,11 +1,7 @@
 #ifndef FS_OVERFLOW_H
 #define FS_OVERFLOW_H
 
-#include "src/base/bytes.h"
-#include "src/zk/opcode.h"
-
-struct fs;
-struct node;
+#include "fs/events/command.h"
 
 /*
  * Overflow: directories with more changes than the queue of fs/events/inject.h can
@@ -23,14 +19,7 @@ struct node;
  */
 struct overflow;
 
-/* Raise that path has been created, deleted or changed. False: there is no room for it now. */
-typedef bool (*overflow_raise_fn)(void *data, struct node *dir, struct bytes path,
-				  enum zk_event_type type);
-/* Whether all that waits for this directory has been raised, and there is room. */
-typedef bool (*overflow_is_drained_fn)(void *data, const struct node *dir);
-
-struct overflow *overflow_new(struct fs *fs, overflow_raise_fn raise,
-			      overflow_is_drained_fn is_drained, void *data);
+struct overflow *overflow_new(struct commands *commands);
 void overflow_free(struct overflow *overflow); /* NULL is fine */
 
 /* Leave out the changes of dir from now on; overflow_pump goes on. Idempotent. */

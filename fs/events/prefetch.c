@@ -40,17 +40,16 @@ static bool needs_answer(const struct commands *commands, const struct command *
 
 static void hold_node(struct command *command, struct node *node)
 {
-	command->node = node;
-	node_hold(node);
+	command->node = node_hold(node);
 }
 
 /* A change is raised under its name on the inode that has the name now. */
 static void leave_former(struct fs *fs, struct command *command)
 {
-	if (command->kind != COMMAND_MODIFIED || !command->node || !command->node->is_former)
+	if (command->kind != COMMAND_MODIFIED || !command->node || !command->node->events.is_former)
 		return;
-	command->node->change_waits = false;
-	node_drop(fs, command->node);
+	command->node->events.change_waits = false;
+	node_drop(fs->nodes, command->node);
 	command->node = NULL;
 	command->is_answered = false;
 }
@@ -70,7 +69,7 @@ static void take_modified(struct fs *fs, struct command *command, int32_t code,
 	else if (code == ZK_OK)
 		hold_node(command, node_of_znode(fs, znode));
 	else if (code != ZK_NONODE)
-		hold_node(command, node_new_detached(fs, NODE_FILE, path));
+		hold_node(command, node_new_detached(fs->nodes, NODE_FILE, path));
 }
 
 static bool is_about_inode(const struct command *command)
@@ -89,9 +88,9 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 	if (code == ZK_OK) {
 		command->attrs = znode->attrs;
 		command->czxid = znode->stat.czxid;
-		command->is_dir = node_shows_dir(fs, znode);
-		command->is_link = node_shows_link(znode);
-		command->is_empty_dir = znode_is_empty_dir(fs, znode);
+		command->is_dir = node_shows_dir(fs->nodes, znode);
+		command->is_link = znode_shows_link(znode);
+		command->is_empty_dir = znode_is_empty_dir(fs->cache, znode);
 		command->has_data = znode->stat.data_length > 0;
 	}
 	if (code == ZK_OK && is_about_inode(command) && change_compare_forgotten(fs, znode))
@@ -122,12 +121,9 @@ static void on_znode(void *data, int32_t code, int error, struct znode *znode)
 	prefetch->question_count--;
 	if (command)
 		command->question = NULL;
-	if (command && (command->is_awaited || may_take_early(command, code, znode))) {
-		prefetch->is_taking = true;
+	if (command && (command->is_awaited || may_take_early(command, code, znode)))
 		take_answer(prefetch->commands->fs, command, code, znode);
-		prefetch->is_taking = false;
-	}
-	prefetch->on_answer(prefetch->commands->fs);
+	commands_stir(prefetch->commands->fs);
 }
 
 /* ---- questions ---- */
@@ -156,8 +152,8 @@ static void ask(struct prefetch *prefetch, struct command *command)
 static size_t window_of(const struct commands *commands)
 {
 	enum { CACHE_SHARE = 4 };
-	size_t capacity = commands->fs->znodes.unpinned_max / sizeof(struct znode);
-	size_t window = capacity / CACHE_SHARE / commands->queues.count + 1;
+	size_t capacity = commands->fs->cache->unpinned_max / sizeof(struct znode);
+	size_t window = capacity / CACHE_SHARE / commands->queue_count + 1;
 
 	return window < PREFETCH_WINDOW ? window : PREFETCH_WINDOW;
 }
@@ -238,10 +234,9 @@ enum prefetch_result prefetch_take(struct prefetch *prefetch, struct command *co
 
 /* ---- life ---- */
 
-void prefetch_init(struct prefetch *prefetch, struct commands *commands,
-		   void (*on_answer)(struct fs *fs))
+void prefetch_init(struct prefetch *prefetch, struct commands *commands)
 {
-	*prefetch = (struct prefetch){.commands = commands, .on_answer = on_answer};
+	*prefetch = (struct prefetch){.commands = commands};
 	list_init(&prefetch->questions);
 }
 

@@ -19,21 +19,16 @@ struct prefetch {
 	struct commands *commands;
 	struct list questions; /* in flight */
 	size_t question_count;
-	bool is_taking; /* an answer is being taken: no command may be started */
-	void (*on_answer)(struct fs *fs);
 };
 
-void prefetch_init(struct prefetch *prefetch, struct commands *commands,
-		   void (*on_answer)(struct fs *fs));
+void prefetch_init(struct prefetch *prefetch, struct commands *commands);
 /* Call it after the client is gone. */
 void prefetch_release(struct prefetch *prefetch);
 
 /* Fill the windows. */
 void prefetch_ask(struct prefetch *prefetch);
 
-/*
- * False: too many questions are in flight to call prefetch_take. on_answer runs for each of them.
- */
+/* False: too many questions are in flight to call prefetch_take. */
 bool prefetch_may_ask(const struct prefetch *prefetch);
 
 enum prefetch_result {

@@ -20,9 +20,9 @@ static void set_poll(struct readers *readers, struct fuse_pollhandle *poll)
 	readers->poll = poll;
 }
 
-void readers_init(struct readers *readers, readers_answer_fn answer, void *data)
+void readers_init(struct readers *readers)
 {
-	*readers = (struct readers){.answer = answer, .data = data};
+	*readers = (struct readers){0};
 	list_init(&readers->waiting);
 }
 
@@ -51,12 +51,12 @@ static void on_withdraw(struct request *request, int error)
 }
 
 void readers_read(struct readers *readers, struct request *request, const struct fuse_file_info *fi,
-		  size_t size, off_t offset)
+		  size_t size, off_t offset, readers_answer_fn answer, void *data)
 {
 	struct reading reading = {request, size, offset, !(fi->flags & O_NONBLOCK)};
 	struct waiting *waiting;
 
-	if (readers->answer(readers->data, &reading))
+	if (answer(data, &reading))
 		return;
 	waiting = mem_alloc(sizeof(*waiting));
 	waiting->reading = reading;
@@ -67,12 +67,12 @@ void readers_read(struct readers *readers, struct request *request, const struct
 	request->on_withdraw = on_withdraw;
 }
 
-void readers_wake(struct readers *readers, bool wakes_poll)
+void readers_wake(struct readers *readers, bool wakes_poll, readers_answer_fn answer, void *data)
 {
 	list_for_each_safe (&readers->waiting, at) {
 		struct waiting *waiting = list_item(at, struct waiting, link);
 
-		if (readers->answer(readers->data, &waiting->reading))
+		if (answer(data, &waiting->reading))
 			waiting_free(waiting);
 	}
 	if (!wakes_poll || !readers->poll)
@@ -98,4 +98,14 @@ void readers_give(const struct reading *reading, struct buf *text)
 
 	request_reply_data(reading->request, text->data, given);
 	buf_consume(text, given);
+}
+
+void readers_give_at(const struct reading *reading, const struct buf *text)
+{
+	size_t begin, left;
+
+	begin = (size_t)reading->offset < text->size ? (size_t)reading->offset : text->size;
+	left = text->size - begin;
+	request_reply_data(reading->request, left > 0 ? text->data + begin : NULL,
+			   left < reading->size ? left : reading->size);
 }

@@ -17,24 +17,24 @@ typedef bool (*readers_answer_fn)(void *data, const struct reading *reading);
 struct readers {
 	struct list waiting;
 	struct fuse_pollhandle *poll; /* or NULL */
-	readers_answer_fn answer;
-	void *data;
 };
 
-void readers_init(struct readers *readers, readers_answer_fn answer, void *data);
+void readers_init(struct readers *readers);
 /* No read may wait any more. */
 void readers_release(struct readers *readers);
 
 void readers_read(struct readers *readers, struct request *request, const struct fuse_file_info *fi,
-		  size_t size, off_t offset);
+		  size_t size, off_t offset, readers_answer_fn answer, void *data);
 
-/* Offer the waiting reads to the callback again. */
-void readers_wake(struct readers *readers, bool wakes_poll);
+/* Offer the waiting reads to answer again. */
+void readers_wake(struct readers *readers, bool wakes_poll, readers_answer_fn answer, void *data);
 
 /* The events for poll(2). poll is taken over; or NULL. */
 unsigned readers_poll(struct readers *readers, struct fuse_pollhandle *poll, bool is_readable);
 
 /* Answer a read with the start of a stream's text, and remove that. */
 void readers_give(const struct reading *reading, struct buf *text);
+/* Answer it with the part of a fixed text that is at its offset. */
+void readers_give_at(const struct reading *reading, const struct buf *text);
 
 #endif

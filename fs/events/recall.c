@@ -39,7 +39,7 @@ struct recall {
 
 static bool kernel_may_have_names(const struct fs *fs)
 {
-	return fs->recall && fresh_kernel_may_have_names(fs);
+	return fs->events.recall && fresh_kernel_may_have_names(fs);
 }
 
 static struct old_name *old_name_new(struct fs *fs, const struct node *node)
@@ -49,7 +49,7 @@ static struct old_name *old_name_new(struct fs *fs, const struct node *node)
 	*name = (struct old_name){.fs = fs,
 				  .path = mem_strdup(node->path),
 				  .type = node_type(node),
-				  .until_ms = fs->fresh.cached_until_ms};
+				  .until_ms = fs->nodes->named_until_ms};
 	list_init(&name->link);
 	return name;
 }
@@ -87,16 +87,16 @@ static void forget_deleted(struct recall *recall, msec_t now_ms)
 
 static enum attrs_type shown_type(const struct fs *fs, const struct znode *znode)
 {
-	if (znode_is_shown_as_dir(fs, znode))
+	if (znode_is_shown_as_dir(fs->cache, znode))
 		return ATTRS_DIR;
-	return node_shows_link(znode) ? ATTRS_LINK : ATTRS_FILE;
+	return znode_shows_link(znode) ? ATTRS_LINK : ATTRS_FILE;
 }
 
 static void on_type(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct old_name *name = data;
 	struct fs *fs = name->fs;
-	struct node *node = node_of_path_live(fs, bytes_of_text(name->path));
+	struct node *node = node_of_path_live(fs->nodes, bytes_of_text(name->path));
 
 	if (code == ZK_OK && shown_type(fs, znode) != name->type) {
 		if (!node)
@@ -120,58 +120,56 @@ void recall_note_deleted(struct fs *fs, const struct node *node)
 
 	if (!kernel_may_have_names(fs))
 		return;
-	name = take_deleted(fs->recall, bytes_of_text(node->path));
+	name = take_deleted(fs->events.recall, bytes_of_text(node->path));
 	if (name)
 		old_name_free(name);
 	name = old_name_new(fs, node);
-	list_append(&fs->recall->deleted, &name->link);
-	map_insert(&fs->recall->by_path, &name->by_path, bytes_of_text(name->path));
+	list_append(&fs->events.recall->deleted, &name->link);
+	map_insert(&fs->events.recall->by_path, &name->by_path, bytes_of_text(name->path));
 }
 
 void recall_note_created(struct fs *fs, struct bytes path, recall_retype_fn then)
 {
-	struct old_name *name = kernel_may_have_names(fs) ? take_deleted(fs->recall, path) : NULL;
+	struct old_name *name =
+		kernel_may_have_names(fs) ? take_deleted(fs->events.recall, path) : NULL;
 
 	if (name)
-		ask_type(fs->recall, name, then);
+		ask_type(fs->events.recall, name, then);
 }
 
 void recall_note_retyped(struct fs *fs)
 {
 	if (kernel_may_have_names(fs))
-		fs->recall->has_retyped = true;
+		fs->events.recall->has_retyped = true;
 }
 
 void recall_note_value(struct fs *fs, const struct node *dir, recall_retype_fn then)
 {
-	if (kernel_may_have_names(fs) && !node_is_root(dir))
-		ask_type(fs->recall, old_name_new(fs, dir), then);
+	struct bytes path = bytes_of_text(dir->path);
+	const struct node *data = node_of_key(fs->nodes, NODE_DATA, path, NULL);
+
+	if (!kernel_may_have_names(fs) || node_is_root(dir))
+		return;
+	/* The event of .data will need the value, so one question serves both. */
+	if (data && data->events.change_waits)
+		znode_refresh(fs_cache(fs), path, ZNODE_DATA);
+	ask_type(fs->events.recall, old_name_new(fs, dir), then);
 }
 
 /* ---- the confirmation ---- */
 
-static void invalidate(struct fs *fs, struct bytes path)
-{
-	const struct node *nodes[] = {node_of_path(fs, path),
-				      node_of_key(fs, NODE_DATA, path, NULL)};
-
-	for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++)
-		if (nodes[i])
-			inval_inode(fs, nodes[i]->nodeid);
-}
-
 /* The events about a path with an own write in flight have not reached the kernel (change.h). */
 static void invalidate_held(struct fs *fs)
 {
-	map_for_each (&fs->change->own, at) {
+	map_for_each (&fs->events.change->own, at) {
 		const struct own *own = map_item(at, struct own, by_path);
 		struct bytes path = bytes_of_text(own->path);
 
 		if (list_is_empty(&own->held) && !own->differs)
 			continue;
-		invalidate(fs, path);
+		inval_path(fs, path);
 		if (!fs_is_root(fs, path))
-			invalidate(fs, zk_path_parent(path));
+			inval_path(fs, zk_path_parent(path));
 	}
 }
 
@@ -189,12 +187,7 @@ static void await_lists(struct recall *recall)
 
 	zk_request_exists(&last, bytes_of_text(fs->root_path), false);
 	last.connection_bound = true;
-	recall->awaits_lists = client_submit(fs->client, &last, on_lists, recall, NULL) == 0;
-}
-
-static void on_timer(uv_timer_t *timer)
-{
-	/* The hook runs in this turn. */
+	recall->awaits_lists = fetch_submit(fs, &last, on_lists, recall, NULL) == 0;
 }
 
 static bool may_confirm(struct recall *recall)
@@ -225,9 +218,9 @@ static void on_turn(struct loop_hook *hook)
 	}
 	/* The timer repeats, so that the loop never waits without it. These calls can't fail. */
 	if (recall->is_owed)
-		(void)uv_timer_start(&recall->timer, on_timer, 1, 1);
+		(void)uv_timer_start(&recall->timer, loop_wake, 1, 1);
 	else if (!list_is_empty(&recall->deleted))
-		(void)uv_timer_start(&recall->timer, on_timer, FORGET_MS, FORGET_MS);
+		(void)uv_timer_start(&recall->timer, loop_wake, FORGET_MS, FORGET_MS);
 	else
 		(void)uv_timer_stop(&recall->timer);
 }
@@ -238,17 +231,17 @@ static void take_recall(struct fs *fs, bool is_revoked)
 		zk_read_lease_drop(&fs->fresh.lease);
 		inval_all_inodes(fs);
 	}
-	if (fs->znodes.one_shot && kernel_may_have_names(fs))
-		await_lists(fs->recall);
-	fs->recall->is_owed = true;
+	if (fs->cache->one_shot && kernel_may_have_names(fs))
+		await_lists(fs->events.recall);
+	fs->events.recall->is_owed = true;
 }
 
 static void take_change(struct fs *fs, struct bytes path, enum zk_changed_kind kind)
 {
 	if (!zk_path_is_valid(path) || !zk_path_is_within(path, bytes_of_text(fs->root_path)))
 		return;
-	znode_outdate(fs, &(struct zk_changed_znode){.path = path, .kind = kind});
-	invalidate(fs, path);
+	znode_outdate(fs_cache(fs), &(struct zk_changed_znode){.path = path, .kind = kind});
+	inval_path(fs, path);
 }
 
 static void take_limits(struct fs *fs, struct zk_write_limits limits)
@@ -274,7 +267,7 @@ void recall_disconnected(struct fs *fs)
 	zk_read_lease_drop(&fs->fresh.lease);
 	fs->fresh.has_limits = false;
 	fs->fresh.limits = ZK_WRITE_LIMITS_NONE;
-	fs->recall->is_owed = false;
+	fs->events.recall->is_owed = false;
 }
 
 /* ---- life ---- */
@@ -300,6 +293,6 @@ void recall_free(struct recall *recall)
 		old_name_free(list_item(at, struct old_name, link));
 	map_release(&recall->by_path);
 	loop_hook_remove(&recall->hook);
-	recall->fs->recall = NULL;
+	recall->fs->events.recall = NULL;
 	uv_close((uv_handle_t *)&recall->timer, loop_free_data);
 }

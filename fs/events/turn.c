@@ -5,7 +5,7 @@
 
 static bool renames_are_unanswered(const struct fs *fs)
 {
-	list_for_each (&fs->requests, at)
+	list_for_each (&fs->requests.all, at)
 		if (list_item(at, struct request, link)->renames_between_dirs)
 			return true;
 	return false;
@@ -13,24 +13,24 @@ static bool renames_are_unanswered(const struct fs *fs)
 
 static bool is_locked(const struct fs *fs, const struct command *command)
 {
-	if (command->dir->locked_dir > 0)
+	if (command->dir->locked.dir > 0)
 		return true;
-	if (command->to_dir && command->to_dir->locked_dir > 0)
+	if (command->to_dir && command->to_dir->locked.dir > 0)
 		return true;
 	if (command->kind == COMMAND_REVEAL || (command->to_dir && command->to_dir != command->dir))
 		return renames_are_unanswered(fs);
-	return command->node && command->node->locked_inode > 0;
+	return command->node && command->node->locked.inode > 0;
 }
 
 static bool deletes_listed_dir(const struct command *command, msec_t now_ms)
 {
 	return command->kind == COMMAND_DELETED && command->node &&
-	       command->node->lister_count > 0 &&
-	       now_ms - command->node->listed_ms < TURN_LISTER_MS;
+	       command->node->names.lister_count > 0 &&
+	       now_ms - command->node->names.listed_ms < TURN_LISTER_MS;
 }
 
 /* A command only waits for older ones, so no two wait for each other. */
-static bool waits_for_other_queue(const struct commands *commands, const struct command *command)
+static bool waits_for_other_queue(const struct command *command)
 {
 	const struct queue *inner;
 
@@ -40,7 +40,7 @@ static bool waits_for_other_queue(const struct commands *commands, const struct 
 	case COMMAND_MOVED:
 		return command->pair && queue_first(command->pair->queue) != command->pair;
 	case COMMAND_DELETED:
-		inner = command->node ? queue_find(commands, command->node) : NULL;
+		inner = command->node ? command->node->events.queue : NULL;
 		return inner && queue_first(inner)->sequence < command->sequence;
 	default:
 		return false;
@@ -51,7 +51,7 @@ static bool is_passed_over(const struct commands *commands, struct queue *queue,
 {
 	const struct command *command = queue_first(queue);
 
-	if (waits_for_other_queue(commands, command) || deletes_listed_dir(command, now_ms))
+	if (waits_for_other_queue(command) || deletes_listed_dir(command, now_ms))
 		return true;
 	if (!is_locked(commands->fs, command)) {
 		queue->passed_over_ms = 0;
@@ -59,7 +59,7 @@ static bool is_passed_over(const struct commands *commands, struct queue *queue,
 	}
 	if (queue->passed_over_ms == 0)
 		queue->passed_over_ms = now_ms;
-	return !commands->fs->session_live || now_ms - queue->passed_over_ms < TURN_PASS_OVER_MS;
+	return !commands->fs->session.is_live || now_ms - queue->passed_over_ms < TURN_PASS_OVER_MS;
 }
 
 static bool is_overdue(const struct queue *queue, msec_t now_ms)
@@ -94,7 +94,7 @@ static struct queue *find_oldest(struct commands *commands, msec_t now_ms)
 
 static struct queue *find_overdue(struct commands *commands, msec_t now_ms)
 {
-	for (size_t i = 0; i < commands->queues.count; i++) {
+	for (size_t i = 0; i < commands->queue_count; i++) {
 		struct queue *queue = list_item(commands->turns.next, struct queue, turn);
 
 		list_remove(&queue->turn);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "fs/base/path_map.h"
 #include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/file/handle.h"
@@ -19,45 +20,23 @@ enum { VERSION_IMPOSSIBLE = INT32_MIN };
 
 struct access {
 	struct map_entry by_path;
-	char *path;
 	int32_t perms; /* allowed */
 	zxid_t czxid;
 	int32_t aversion;
-	uint64_t connection;  /* fs->connection_count */
+	uint64_t connection;  /* fs->session.connection_count */
 	int32_t latest_perms; /* The server has allowed these at latest_ms. */
 	msec_t latest_ms;
 };
 
 /* ---- what is known ---- */
 
-static void forget(struct map *entries, struct access *access)
-{
-	map_remove(entries, &access->by_path);
-	free(access->path);
-	free(access);
-}
-
-void access_release(struct map *entries)
-{
-	map_for_each (entries, at)
-		forget(entries, map_item(at, struct access, by_path));
-	map_release(entries);
-}
-
-void access_forget_all(struct fs *fs)
-{
-	access_release(&fs->files->access);
-	map_init(&fs->files->access);
-}
-
 /* Another connection may have other ids. */
 static struct access *find(struct fs *fs, struct bytes path, zxid_t czxid, int32_t aversion)
 {
-	struct map_entry *found = map_find(&fs->files->access, path);
-	struct access *access = found ? map_item(found, struct access, by_path) : NULL;
+	struct access *access = path_map_find(&fs->files->access, path);
 
 	if (access && access->czxid == czxid && access->aversion == aversion &&
-	    access->connection == fs->connection_count)
+	    access->connection == fs->session.connection_count)
 		return access;
 	return NULL;
 }
@@ -75,9 +54,9 @@ static const struct access *find_cached(struct fs *fs, const struct znode *znode
 
 static bool has_current_acl(const struct fs *fs, const struct znode *znode, msec_t since_ms)
 {
-	if (znode_is_reported(fs, znode))
-		return znode_is_fresh(fs, znode);
-	return znode_is_recent(fs, znode) && znode->confirmed_ms >= since_ms;
+	if (znode_is_reported(fs_cache(fs), znode))
+		return znode_is_fresh(fs_cache(fs), znode);
+	return znode_is_recent(fs_cache(fs), znode) && znode->trust.confirmed_ms >= since_ms;
 }
 
 /* A grant may allow less than the ACL. With REGISTER, it depends on who owns the znode. */
@@ -96,7 +75,7 @@ bool access_may_create(const struct fs *fs, struct bytes path, bool is_ephemeral
 bool access_is_known(struct fs *fs, struct bytes path, int32_t perm, msec_t when_ms)
 {
 	msec_t since_ms = fresh_proof_since_ms(fs, when_ms);
-	const struct znode *znode = znode_peek(fs, path);
+	const struct znode *znode = znode_peek(fs_cache(fs), path);
 	const struct access *access = znode ? find_cached(fs, znode) : NULL;
 
 	if (access && (access->latest_perms & perm) && access->latest_ms >= since_ms)
@@ -111,20 +90,13 @@ static void learn(struct fs *fs, struct bytes path, int32_t perms, const struct 
 	struct access *access = find(fs, path, stat->czxid, stat->aversion);
 
 	if (!access) {
-		struct map_entry *outdated = map_find(entries, path);
-
-		if (outdated)
-			forget(entries, map_item(outdated, struct access, by_path));
+		path_map_remove(entries, path_map_find(entries, path));
 		if (entries->count >= ACCESS_COUNT_MAX)
-			forget(entries, map_item(map_first(entries), struct access, by_path));
-		access = mem_alloc(sizeof(*access));
-		*access = (struct access){
-			.path = bytes_dup(path),
-			.czxid = stat->czxid,
-			.aversion = stat->aversion,
-			.connection = fs->connection_count,
-		};
-		map_insert(entries, &access->by_path, bytes_of_text(access->path));
+			path_map_remove(entries, map_first(entries));
+		access = path_map_add(entries, path, sizeof(*access));
+		access->czxid = stat->czxid;
+		access->aversion = stat->aversion;
+		access->connection = fs->session.connection_count;
 	}
 	access->perms |= perms;
 	access->latest_perms = perms;
@@ -133,7 +105,7 @@ static void learn(struct fs *fs, struct bytes path, int32_t perms, const struct 
 
 void access_learn(struct fs *fs, struct bytes path, int32_t perms)
 {
-	const struct znode *znode = znode_peek(fs, path);
+	const struct znode *znode = znode_peek(fs_cache(fs), path);
 
 	/* A create has outdated the Stat of its directory. The next one is compared with it. */
 	if (znode && znode->exists)
@@ -166,7 +138,7 @@ static void answer(struct checking *checking, int error)
 static void submit(struct checking *checking, struct zk_request *request,
 		   zk_client_on_reply *on_reply)
 {
-	int error = client_submit(checking->fs->client, request, on_reply, checking, &checking->id);
+	int error = fetch_submit(checking->fs, request, on_reply, checking, &checking->id);
 
 	if (error)
 		answer(checking, -error);

@@ -3,7 +3,6 @@
 
 #include <stdint.h>
 
-#include "fs/core/fs.h"
 #include "fs/file/file.h"
 #include "src/base/bytes.h"
 
@@ -45,9 +44,5 @@ void access_learn(struct fs *fs, struct bytes path, int32_t perm);
 
 /* The mount has created the znode, with that ACL. */
 void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls);
-
-void access_forget_all(struct fs *fs);
-
-void access_release(struct map *entries);
 
 #endif

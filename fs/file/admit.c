@@ -8,6 +8,7 @@
 #include "fs/file/access.h"
 #include "fs/file/allowance.h"
 #include "fs/file/handle.h"
+#include "fs/request/timer.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -73,8 +74,9 @@ static struct admit_target target_of(const struct applicant *applicant)
 
 	if (file) {
 		target.path = file->node->path;
-		target.acls =
-			file->unborn && file->node->kind == NODE_FILE ? &file->birth.acls : NULL;
+		target.acls = file->node->open.is_unborn && file->node->kind == NODE_FILE
+				      ? &file->birth.acls
+				      : NULL;
 		target.flags = file->create_flags;
 	}
 	ASSERT(target.path);
@@ -206,8 +208,8 @@ static void send_dry_run(struct applicant *applicant, struct admit_target target
 	zk_request_multi_end(&request);
 	request.intent = ZK_INTENT_AGAIN;
 	free(zeros);
-	applicant->is_asking = client_submit(applicant->admission->fs->client, &request, on_dry_run,
-					     applicant, NULL) == 0;
+	applicant->is_asking =
+		fetch_submit(applicant->admission->fs, &request, on_dry_run, applicant, NULL) == 0;
 }
 
 /* ---- the checks: each returns 0, an errno or EINPROGRESS ---- */
@@ -260,8 +262,8 @@ static int check_stat(struct applicant *applicant)
 	struct fs *fs = applicant->admission->fs;
 	struct admit_target target = target_of(applicant);
 	struct bytes path = bytes_of_text(target.path);
-	const struct znode *znode = target.acls ? NULL : znode_peek(fs, path);
-	unsigned known = znode && znode_is_fresh(fs, znode) ? znode->known : 0;
+	const struct znode *znode = target.acls ? NULL : znode_peek(fs_cache(fs), path);
+	unsigned known = znode && znode_is_fresh(fs_cache(fs), znode) ? znode->known : 0;
 
 	if (target.acls)
 		return 0;
@@ -285,7 +287,7 @@ static int check_version(struct applicant *applicant)
 	int error;
 
 	/* After an own rename, the base is that of another znode. */
-	if (!base || handle->file->unborn || base->czxid != handle->file->node->czxid)
+	if (!base || handle->file->node->open.is_unborn || base->czxid != handle->file->node->czxid)
 		return 0;
 	error = check_stat(applicant);
 	if (error)
@@ -335,7 +337,7 @@ static bool is_server_silent(const struct admission *admission)
 {
 	const struct fs *fs = admission->fs;
 
-	return !fs->session_live || fs->is_stale || fs->closing ||
+	return !fs->session.is_live || fs->outage.is_stale || fs->ending.closing ||
 	       zk_client_last_heard(client_session(fs->client)) < admission->silent_since_ms;
 }
 
@@ -423,7 +425,7 @@ static void on_turn(struct loop_hook *hook)
 static int apply(struct applicant wanted)
 {
 	struct applicant *applicant = mem_dup(&wanted, sizeof(wanted));
-	struct admission *admission = wanted.request->fs->admission;
+	struct admission *admission = wanted.request->fs->files->admission;
 	int error;
 
 	list_init(&applicant->link);
@@ -458,14 +460,14 @@ int admit_create(struct request *request, const char *path, int32_t flags,
 
 void admit_prepare(struct fs *fs, struct bytes path)
 {
-	if (!is_server_silent(fs->admission))
-		allowance_prepare(fs->admission->allowance, path, loop_now_ms(fs->loop));
+	if (!is_server_silent(fs->files->admission))
+		allowance_prepare(fs->files->admission->allowance, path, loop_now_ms(fs->loop));
 }
 
 void admit_note_stored(struct fs *fs, struct bytes path, size_t size, bool is_new)
 {
 	allowance_note_used(
-		fs->admission->allowance,
+		fs->files->admission->allowance,
 		&(struct allowance_use){.path = path, .count = is_new, .bytes = (int64_t)size});
 }
 
@@ -478,8 +480,7 @@ struct admission *admit_new(struct fs *fs)
 	admission->fs = fs;
 	admission->allowance = allowance_new(fs);
 	list_init(&admission->applicants);
-	(void)uv_timer_init(&fs->loop->uv, &admission->timer); /* never fails */
-	admission->timer.data = admission;
+	timer_init(&admission->timer, fs, admission);
 	loop_hook_add(fs->loop, &admission->hook, on_turn);
 	return admission;
 }

@@ -2,7 +2,6 @@
 #define FS_ADMIT_H
 
 #include "fs/file/file.h"
-#include "fs/request/request.h"
 
 /*
  * Shells ignore what close(2) returns, so an edit fails at once if the server would refuse its
@@ -19,21 +18,8 @@
  *
  * An outage is no refusal: an edit is admitted if a question fails, or after ADMIT_PATIENCE_MS.
  */
-enum { ADMIT_PATIENCE_MS = 2000 };
 
 struct handle;
-
-/* What the server has lately told about the edits of one handle. It starts zeroed. */
-struct admit_proof {
-	msec_t permitted_ms;
-	msec_t stat_ms; /* when it has shown the next three */
-	zxid_t mzxid;
-	int32_t version;
-	size_t stored_size;
-	msec_t tried_ms; /* of the last dry run that has succeeded */
-	size_t accepted_size;
-	size_t refused_size; /* or 0 */
-};
 
 struct admit_edit {
 	enum { ADMIT_EXTEND, ADMIT_APPEND, ADMIT_TRUNCATE } kind;

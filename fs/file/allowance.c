@@ -1,8 +1,9 @@
 #include "fs/file/allowance.h"
 
 #include <stdlib.h>
-#include <string.h>
 
+#include "fs/base/path_map.h"
+#include "fs/base/reply.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/code.h"
@@ -16,9 +17,8 @@ enum {
 
 /* What /zookeeper/quota says about one path. */
 struct level {
-	struct map_entry by_path;
+	struct map_entry by_path; /* "" for the root */
 	struct allowance *allowance;
-	char *path; /* "" for the root */
 	unsigned asked_count;
 	bool is_complete; /* No question has failed. */
 	msec_t answered_ms;
@@ -39,12 +39,6 @@ struct allowance {
 	bool is_syncing;
 };
 
-static bool submit(struct fs *fs, struct zk_request *request, zk_client_on_reply *on_reply,
-		   void *data)
-{
-	return client_submit(fs->client, request, on_reply, data, NULL) == 0;
-}
-
 /* ---- the news ---- */
 
 static void on_synced(const struct zk_reply *reply, void *data)
@@ -55,7 +49,7 @@ static void on_synced(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_LATE)
 		return;
 	allowance->is_syncing = false;
-	fs->fresh.synced_connection = fs->connection_count;
+	fs->fresh.synced_connection = fs->session.connection_count;
 	fs->fresh.synced_ms = loop_now_ms(fs->loop);
 	loop_again(allowance->fs->loop);
 }
@@ -76,24 +70,17 @@ bool allowance_is_current(struct allowance *allowance, msec_t when_ms)
 	struct fs *fs = allowance->fs;
 	struct zk_request sync;
 
-	if (fs->fresh.synced_connection == fs->connection_count &&
+	if (fs->fresh.synced_connection == fs->session.connection_count &&
 	    (fs->options->nocto || when_ms - fs->fresh.synced_ms < ZK_READ_LEASE_MS))
 		return true;
 	if (!allowance->is_syncing) {
 		zk_request_sync(&sync, bytes_of_text(ZK_WRITE_LIMITS_PATH));
-		allowance->is_syncing = submit(fs, &sync, on_synced, allowance);
+		allowance->is_syncing = fetch_submit(fs, &sync, on_synced, allowance, NULL) == 0;
 	}
 	return !allowance->is_syncing;
 }
 
 /* ---- reading the quotas ---- */
-
-static void level_free(struct level *level)
-{
-	map_remove(&level->allowance->levels, &level->by_path);
-	free(level->path);
-	free(level);
-}
 
 static void drop_idle_levels(struct allowance *allowance)
 {
@@ -101,7 +88,7 @@ static void drop_idle_levels(struct allowance *allowance)
 		struct level *level = map_item(at, struct level, by_path);
 
 		if (level->asked_count == 0)
-			level_free(level);
+			path_map_remove(&allowance->levels, level);
 	}
 }
 
@@ -123,22 +110,18 @@ static int32_t take_reply(struct level *level, const struct zk_reply *reply)
 static void on_stat(const struct zk_reply *reply, void *data)
 {
 	struct level *level = data;
-	struct jute_reader body = reply->body;
 	int32_t code = take_reply(level, reply);
 	struct zk_stat stat;
 
 	if (code == ZK_NOAUTH)
 		level->deeper_count = INT32_MAX;
-	if (code != ZK_OK)
-		return;
-	zk_stat_read(&body, &stat);
-	level->deeper_count = body.error ? 0 : stat.num_children;
+	else if (code == ZK_OK)
+		level->deeper_count = reply_stat(reply, &stat) ? stat.num_children : 0;
 }
 
 /* Return whether the znode exists. A text that can't be parsed limits nothing. */
 static bool take_text(struct level *level, const struct zk_reply *reply, struct quota *ret_quota)
 {
-	struct jute_reader body = reply->body;
 	int32_t code = take_reply(level, reply);
 	struct zk_get_data_response response;
 	struct quota quota;
@@ -147,11 +130,8 @@ static bool take_text(struct level *level, const struct zk_reply *reply, struct 
 		return false;
 	level->deeper_count--;
 	level->is_hidden |= code == ZK_NOAUTH;
-	if (code == ZK_OK) {
-		zk_get_data_response_read(&body, &response);
-		if (!body.error && quota_read(response.data, &quota))
-			*ret_quota = quota;
-	}
+	if (reply_data(reply, &response) == 0 && quota_read(response.data, &quota))
+		*ret_quota = quota;
 	return true;
 }
 
@@ -171,7 +151,8 @@ static void on_usage(const struct zk_reply *reply, void *data)
 
 static void ask(struct level *level, const char *name, zk_client_on_reply *on_reply)
 {
-	char *path = mem_printf("/zookeeper/quota%s%s", level->path, name);
+	struct bytes of = map_entry_key(&level->by_path);
+	char *path = mem_printf("/zookeeper/quota%.*s%s", of.size, (const char *)of.data, name);
 	struct zk_request request;
 
 	if (*name)
@@ -179,7 +160,7 @@ static void ask(struct level *level, const char *name, zk_client_on_reply *on_re
 	else
 		zk_request_exists(&request, bytes_of_text(path), false);
 	free(path);
-	if (submit(level->allowance->fs, &request, on_reply, level))
+	if (fetch_submit(level->allowance->fs, &request, on_reply, level, NULL) == 0)
 		level->asked_count++;
 	else
 		level->is_complete = false;
@@ -191,14 +172,13 @@ static void read_level(struct level *level, const struct zk_write_limits *news)
 
 	*level = (struct level){.by_path = level->by_path,
 				.allowance = level->allowance,
-				.path = level->path,
 				.is_complete = true,
 				.answered_ms = loop_now_ms(fs->loop),
-				.connection = fs->connection_count,
+				.connection = fs->session.connection_count,
 				.quota_serial = news ? news->quota_serial : 0,
 				.limits = {.count_hard = -1, .bytes_hard = -1}};
 	ask(level, "", on_stat);
-	if (!*level->path)
+	if (map_entry_key(&level->by_path).size == 0)
 		return;
 	ask(level, "/zookeeper_limits", on_limits);
 	ask(level, "/zookeeper_stats", on_usage);
@@ -212,26 +192,18 @@ static bool is_hard(const struct level *level)
 static bool is_unchanged(const struct level *level, const struct zk_write_limits *news)
 {
 	return news && news->quota_serial == level->quota_serial && level->is_complete &&
-	       level->connection == level->allowance->fs->connection_count;
-}
-
-static struct level *find_level(struct allowance *allowance, struct bytes path)
-{
-	struct map_entry *found = map_find(&allowance->levels, path);
-
-	return found ? map_item(found, struct level, by_path) : NULL;
+	       level->connection == level->allowance->fs->session.connection_count;
 }
 
 /* Return the level, and ask for it unless its limits are known. */
 static struct level *get_level(struct allowance *allowance, struct bytes path, msec_t when_ms)
 {
 	const struct zk_write_limits *news = news_of(allowance);
-	struct level *level = find_level(allowance, path);
+	struct level *level = path_map_find(&allowance->levels, path);
 
 	if (!level) {
-		level = mem_alloc(sizeof(*level));
-		*level = (struct level){.allowance = allowance, .path = bytes_dup(path)};
-		map_insert(&allowance->levels, &level->by_path, bytes_of_text(level->path));
+		level = path_map_add(&allowance->levels, path, sizeof(*level));
+		level->allowance = allowance;
 	} else if (level->asked_count > 0 || is_unchanged(level, news) ||
 		   (level->answered_ms >= fresh_proof_since_ms(allowance->fs, when_ms) &&
 		    !(news && level->is_complete))) {
@@ -281,7 +253,7 @@ static struct level *peek_quota(struct allowance *allowance, struct bytes path)
 	struct level *nearest = NULL;
 
 	for (size_t size = 0; size <= bytes_size(path); size = next_prefix_size(path, size)) {
-		struct level *level = find_level(allowance, bytes_of(path.data, size));
+		struct level *level = path_map_find(&allowance->levels, bytes_of(path.data, size));
 
 		if (!level || level->asked_count > 0)
 			break;
@@ -388,8 +360,6 @@ struct allowance *allowance_new(struct fs *fs)
 
 void allowance_free(struct allowance *allowance)
 {
-	map_for_each (&allowance->levels, at)
-		level_free(map_item(at, struct level, by_path));
-	map_release(&allowance->levels);
+	path_map_clear(&allowance->levels);
 	free(allowance);
 }

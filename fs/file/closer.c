@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include "fs/file/commit.h"
-#include "fs/file/facts.h"
 #include "fs/host/call.h"
 #include "fs/host/signals.h"
 
@@ -44,11 +43,8 @@ static uint32_t facts_of_role(const struct handle *handle, pid_t process)
 
 static bool has_twin(const struct handle *handle)
 {
-	list_for_each (&handle->file->handles, at) {
-		const struct handle *other = list_item(at, struct handle, link);
-
-		if (other != handle && !other->released &&
-		    holder_confuses(&other->held, &handle->held))
+	list_for_each_item (&handle->file->handles, const struct handle, other) {
+		if (handle_is_twin(handle, other))
 			return true;
 	}
 	return false;
@@ -65,7 +61,7 @@ static struct held_file describe_file(const struct closer *closer)
 
 	if (!handle->content.written)
 		return held;
-	held.device = handle->file->fs->device;
+	held.device = handle->file->fs->kernel.device;
 	/* The position changes only after the answer to a write. */
 	if (!(closer->facts & WRITER_STAYS) && has_twin(handle))
 		held.position = handle->writer.position;
@@ -157,8 +153,7 @@ int closer_discard_error(const struct handle *handle, pid_t thread)
 
 void closer_before_unlock(struct file *file, pid_t thread)
 {
-	list_for_each (&file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
+	list_for_each_item (&file->handles, struct handle, handle) {
 		uint32_t role;
 
 		if (!handle_is_unfinished(handle) || handle->opener == 0)

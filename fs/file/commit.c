@@ -2,21 +2,17 @@
 #include "fs/file/commit_impl.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/join.h"
 #include "fs/file/due.h"
+#include "fs/request/timer.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
-#include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
-struct waiter {
-	struct list link;
-	file_then_fn then;
-	void *data;
-};
-
+static void on_result(struct handle *handle, const struct commit_result *result);
+static void commit_succeed(struct handle *handle, zxid_t mzxid);
 static void time_out_queue(struct file *file);
 static void give_up(struct handle *handle, enum policy_verdict verdict);
 static void ask_for_commit(struct handle *handle, bool wants_patience, file_then_fn then,
@@ -43,8 +39,7 @@ static void on_idle(uv_timer_t *timer)
 		}
 	}
 	if (first)
-		/* Fails for a closing timer alone. */
-		(void)uv_timer_start(timer, on_idle, (uint64_t)(first->key - now_ms), 0);
+		timer_start(timer, on_idle, (uint64_t)(first->key - now_ms));
 }
 
 static void idle_at(struct handle *handle, msec_t when_ms)
@@ -54,7 +49,7 @@ static void idle_at(struct handle *handle, msec_t when_ms)
 
 	heap_update(&files->idle, &handle->idle, when_ms);
 	if (heap_first(&files->idle) == &handle->idle)
-		(void)uv_timer_start(&files->timer, on_idle, (uint64_t)(when_ms - now_ms), 0);
+		timer_start(&files->timer, on_idle, (uint64_t)(when_ms - now_ms));
 }
 
 static void update_idle(struct handle *handle)
@@ -94,37 +89,17 @@ void handle_changed(struct handle *handle)
 
 /* ---- waiting ---- */
 
-static void add_waiter(struct list *list, file_then_fn then, void *data)
-{
-	struct waiter *waiter = mem_alloc(sizeof(*waiter));
-
-	*waiter = (struct waiter){.then = then, .data = data};
-	list_append(list, &waiter->link);
-}
-
-static void wake(struct list *list, int error)
-{
-	for (struct list *at; (at = list_first(list));) {
-		struct waiter waiter = *list_item(at, struct waiter, link);
-
-		list_remove(at);
-		free(list_item(at, struct waiter, link));
-		if (waiter.then)
-			waiter.then(waiter.data, error);
-	}
-}
-
 bool commit_may_be_patient(const struct handle *handle)
 {
 	const struct file *file = handle->file;
 	bool is_empty = (facts_of_handle(handle) & (EMPTY | EDITED)) == EMPTY;
 
 	/* A command that has written nothing in an outage has probably failed because of that. */
-	if (file->fs->closing || (is_empty && !file->fs->session_live))
+	if (file->fs->ending.closing || (is_empty && !file->fs->session.is_live))
 		return false;
 	/* An ephemeral znode belongs to its session. */
-	return file->unborn ? !zk_create_is_ephemeral(file->create_flags)
-			    : file->node->stat.ephemeral_owner == 0;
+	return file->node->open.is_unborn ? !zk_create_is_ephemeral(file->create_flags)
+					  : file->node->stat.ephemeral_owner == 0;
 }
 
 void commit_note_contact(struct handle *handle)
@@ -182,7 +157,7 @@ static void start_next(struct file *file)
 		commit_succeed(handle, 0);
 		return;
 	}
-	file->node->lacks_writes = false;
+	file->node->open.lacks_writes = false;
 	handle->commit.yields = handle_verdict(handle, ON_SEND, 0) == VERDICT_YIELD &&
 				handle->seen.mzxid != SEEN_UNKNOWN;
 	if (content_size(&handle->content) > 0) {
@@ -191,6 +166,7 @@ static void start_next(struct file *file)
 	}
 	content_commit_begin(&handle->content);
 	handle_changed(handle);
+	handle->commit.then = on_result;
 	commit_proceed(handle);
 }
 
@@ -241,16 +217,16 @@ static void ask_for_commit(struct handle *handle, bool wants_patience, file_then
 			then(data, EIO);
 		return;
 	}
-	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle)) {
+	if (!handle_has_draft(handle)) {
 		if (then)
 			then(data, handle->discarded ? EIO : 0);
 		return;
 	}
 	if (frozen && !draft_is_empty(&handle->content.draft)) {
-		add_waiter(&handle->commit.waiting_next, then, data);
+		waiters_add(&handle->commit.waiting_next, then, data);
 		return;
 	}
-	add_waiter(&handle->commit.waiting, then, data);
+	waiters_add(&handle->commit.waiting, then, data);
 	if (!handle_is_committing(handle))
 		enqueue(handle);
 }
@@ -262,7 +238,7 @@ void handle_commit(struct handle *handle, file_then_fn then, void *data)
 
 void handle_await_retry(struct handle *handle, file_then_fn then, void *data)
 {
-	add_waiter(&handle->commit.waiting_end, then, data);
+	waiters_add(&handle->commit.waiting_end, then, data);
 }
 
 void handle_await(struct handle *handle, file_then_fn then, void *data)
@@ -272,12 +248,13 @@ void handle_await(struct handle *handle, file_then_fn then, void *data)
 	else if (commit_is_late(&handle->commit))
 		then(data, EIO);
 	else
-		add_waiter(&handle->commit.waiting, then, data);
+		waiters_add(&handle->commit.waiting, then, data);
 }
 
 /* ---- the end of a commit ---- */
 
-void commit_finish(struct handle *handle, int error)
+/* End the commit under way, whose content knows the outcome: begin the next, then wake all. */
+static void commit_finish(struct handle *handle, int error)
 {
 	struct file *file = handle->file;
 	bool is_closed = handle->released || !list_is_empty(&handle->commit.waiting_end);
@@ -304,7 +281,7 @@ void commit_finish(struct handle *handle, int error)
 	}
 	start_next(file);
 	start_blocked(file->fs->files);
-	wake(&done, error);
+	waiters_wake(&done, error);
 	handle_drop(handle);
 	file_drop(file);
 }
@@ -362,7 +339,7 @@ static int lose(struct handle *handle, int error)
 
 	handle_rescue(handle, is_conflict ? RESCUE_REFUSED : RESCUE_LOST);
 	due_drop(handle);
-	if (file->unborn)
+	if (file->node->open.is_unborn)
 		file_stillborn(file);
 	if (file->unlinked) {
 		keep_unlinked(handle);
@@ -371,14 +348,15 @@ static int lose(struct handle *handle, int error)
 	log_warn("file", "%s: what was written to it %s lost: %s", file->node->path,
 		 error == EIO ? "may be" : "is", strerror(error));
 	content_commit_failed(&handle->content, error);
-	if (file->fs->closing)
+	if (file->fs->ending.closing)
 		handle->discarded = DISCARDED_FOR_END;
 	if (!handle->commit.is_reported)
 		keep_error(handle, error);
 	return error;
 }
 
-void commit_fail(struct handle *handle, int error)
+/* Drop all that is uncommitted, and finish. */
+static void commit_fail(struct handle *handle, int error)
 {
 	commit_finish(handle, lose(handle, error));
 }
@@ -407,7 +385,8 @@ static void pass_contact(struct handle *handle, zxid_t mzxid)
 		list_item(at, struct handle, commit.queued)->commit.contact_zxid = mzxid;
 }
 
-void commit_succeed(struct handle *handle, zxid_t mzxid)
+/* The server has the value, as the version mzxid (0: not known). The due attributes follow. */
+static void commit_succeed(struct handle *handle, zxid_t mzxid)
 {
 	if (handle->commit.is_guarded && mzxid != 0)
 		log_info("file", "%s: what was written to it is stored now",
@@ -440,7 +419,7 @@ static void time_out_queued(struct handle *handle)
 	list_splice(&done, &handle->commit.waiting_end);
 	commit_enter(&handle->commit, COMMIT_IDLE);
 	handle_hold(handle);
-	wake(&done, lose(handle, ETIMEDOUT));
+	waiters_wake(&done, lose(handle, ETIMEDOUT));
 	handle_changed(handle);
 	handle_drop(handle);
 }
@@ -449,7 +428,7 @@ static void become_late(struct handle *handle)
 {
 	struct commit *commit = &handle->commit;
 
-	if (handle->file->fs->closing)
+	if (handle->file->fs->ending.closing)
 		commit->is_patient = false;
 	if (!commit_is_late(commit)) {
 		commit->delay = COMMIT_LATE;
@@ -459,10 +438,10 @@ static void become_late(struct handle *handle)
 				  handle->file->node->path);
 	}
 	handle_hold(handle);
-	wake(&commit->waiting, EIO);      /* the change may have been made, or may still be */
-	wake(&commit->waiting_next, EIO); /* their bytes follow if it was */
+	waiters_wake(&commit->waiting, EIO); /* the change may have been made, or may still be */
+	waiters_wake(&commit->waiting_next, EIO); /* their bytes follow if it was */
 	if (!commit->is_patient)
-		wake(&commit->waiting_end, EIO);
+		waiters_wake(&commit->waiting_end, EIO);
 	handle_drop(handle);
 }
 
@@ -482,7 +461,7 @@ static void time_out_queue(struct file *file)
 {
 	file_hold(file);
 	for (struct handle *handle; file->committing && (handle = first_queued_on_time(file));) {
-		if (handle->commit.is_patient && !file->fs->closing)
+		if (handle->commit.is_patient && !file->fs->ending.closing)
 			become_late(handle);
 		else
 			time_out_queued(handle);
@@ -490,7 +469,8 @@ static void time_out_queue(struct file *file)
 	file_drop(file);
 }
 
-void commit_take_late(struct handle *handle)
+/* No server has been found for the timeout: the waits end, the commit doesn't. */
+static void commit_take_late(struct handle *handle)
 {
 	handle_hold(handle);
 	become_late(handle);
@@ -499,20 +479,39 @@ void commit_take_late(struct handle *handle)
 	handle_drop(handle);
 }
 
-void commit_fail_or_retry(struct handle *handle, int error)
+/* EAGAIN means that the client's queue is full. A patient commit also outlasts ETIMEDOUT. */
+static void commit_fail_or_retry(struct handle *handle, int error)
 {
 	struct fs *fs = handle->file->fs;
 
 	if (error == EAGAIN) {
 		commit_enter(&handle->commit, COMMIT_PAUSED);
 		idle_at(handle, loop_now_ms(fs->loop) + FILE_RETRY_MS);
-	} else if (error == ETIMEDOUT && handle->commit.is_patient && !fs->session_live &&
-		   !fs->closing) {
+	} else if (error == ETIMEDOUT && handle->commit.is_patient && !fs->session.is_live &&
+		   !fs->ending.closing) {
 		commit_enter(&handle->commit, COMMIT_SUSPENDED);
 		commit_take_late(handle);
 	} else {
 		commit_fail(handle, error == ESHUTDOWN || handle->commit.is_in_doubt ? EIO : error);
 	}
+}
+
+static void on_result(struct handle *handle, const struct commit_result *result)
+{
+	if (result->stat)
+		file_note_version(handle->file, result->stat, handle->commit.turn);
+	if (result->kind == RESULT_WRITTEN)
+		due_check_setuid(handle);
+	if (result->kind == RESULT_FAILED)
+		commit_fail(handle, result->error);
+	else if (result->kind == RESULT_UNSENT)
+		commit_fail_or_retry(handle, result->error);
+	else if (result->kind == RESULT_LATE)
+		commit_take_late(handle);
+	else if (result->kind == RESULT_NOTHING)
+		commit_finish(handle, 0);
+	else
+		commit_succeed(handle, result->mzxid);
 }
 
 void commit_resume(struct handle *handle)
@@ -538,7 +537,7 @@ void commit_give_up(struct handle *handle)
 		/* Its request can't be called back, and no server may ever answer it. */
 		handle_rescue(handle, RESCUE_LOST);
 		commit->is_rescued = true;
-		wake(&commit->waiting_end, EIO);
+		waiters_wake(&commit->waiting_end, EIO);
 	}
 }
 
@@ -566,7 +565,7 @@ void handle_discard(struct handle *handle)
 	handle->discarded = is_ending ? DISCARDED_FOR_END : DISCARDED_FOR_KILL;
 	/* After a kill, the file's next writer must not get the error. */
 	if (is_ending) {
-		file->node->lacks_writes = true;
+		file->node->open.lacks_writes = true;
 		keep_error(handle, EIO);
 	}
 	forget_draft(handle);
@@ -616,8 +615,7 @@ void handle_react(struct handle *handle, enum policy_event event, uint32_t facts
 
 void file_note_version(struct file *file, const struct zk_stat *stat, uint64_t turn)
 {
-	list_for_each (&file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
+	list_for_each_item (&file->handles, struct handle, handle) {
 		uint64_t own_turn = handle->seen.turn;
 
 		if (handle == file->committing || stat->mzxid <= handle->seen.mzxid)

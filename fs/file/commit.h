@@ -2,7 +2,6 @@
 #define FS_COMMIT_H
 
 #include "fs/file/facts.h"
-#include "fs/file/handle.h"
 
 /*
  * Commits. A commit of a handle is one write to the server of all that was

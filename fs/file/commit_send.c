@@ -13,9 +13,7 @@
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
 #include "fs/file/admit.h"
-#include "fs/file/doubt.h"
 #include "fs/file/due.h"
-#include "fs/file/fence.h"
 #include "fs/file/tether.h"
 #include "src/base/log.h"
 #include "src/zk/code.h"
@@ -24,9 +22,25 @@
 
 static void on_reply(const struct zk_reply *reply, void *data);
 
+static void fail(struct handle *handle, int error)
+{
+	handle->commit.then(handle, &(struct commit_result){RESULT_FAILED, .error = error});
+}
+
+static void leave_unsent(struct handle *handle, int error)
+{
+	handle->commit.then(handle, &(struct commit_result){RESULT_UNSENT, .error = error});
+}
+
 static bool is_create(const struct handle *handle)
 {
 	return handle->commit.write == COMMIT_BY_CREATE;
+}
+
+/* Unlike an unborn .data, such a file has no znode yet. */
+static bool needs_create(const struct node *node)
+{
+	return node->open.is_unborn && node->kind == NODE_FILE;
 }
 
 static enum zk_event_type own_change(const struct handle *handle)
@@ -39,7 +53,6 @@ static bool submit(struct handle *handle, struct zk_request *request)
 {
 	struct file *file = handle->file;
 	struct fs *fs = file->fs;
-	uint64_t id;
 	int error;
 
 	/* In another session it would be another client's write. */
@@ -50,22 +63,22 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	handle->commit.sent_after = zk_client_last_zxid(client_session(fs->client));
 	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
-	error = fence_add_checks(handle, request);
+	error = checks_add(fs, &handle->grants, handle->fence, request, &handle->checks);
 	if (!error)
-		error = client_submit(fs->client, request, on_reply, handle, &id);
+		error = fetch_submit(fs, request, on_reply, handle, NULL);
 	if (!error)
 		return true;
 	change_own_end(fs, own_change(handle), bytes_of_text(handle->commit.path), false);
 	free(commit_end_request(&handle->commit));
-	commit_fail_or_retry(handle, -error);
+	leave_unsent(handle, -error);
 	return false;
 }
 
 static void add_due_to_birth(struct file *file, size_t size)
 {
-	struct attrs change = file->node->due;
+	struct attrs change = file->node->open.due;
 
-	if (file->node->loses_setuid && ((change.has | file->birth.attrs.has) & ATTRS_MODE)) {
+	if (file->node->open.loses_setuid && ((change.has | file->birth.attrs.has) & ATTRS_MODE)) {
 		change.mode = attrs_without_setuid(
 			change.has & ATTRS_MODE ? change.mode : file->birth.attrs.mode);
 		change.has |= ATTRS_MODE;
@@ -86,7 +99,7 @@ static void send_create(struct handle *handle)
 	int error = content_commit_value(&handle->content, NULL, &handle->commit.value);
 
 	if (error) {
-		commit_fail(handle, -error);
+		fail(handle, -error);
 		return;
 	}
 	add_due_to_birth(file, handle->commit.value.size);
@@ -117,7 +130,7 @@ static void on_birth_prepared(void *data, int error)
 	if (!end_read(handle))
 		commit_proceed(handle);
 	else if (error)
-		commit_fail_or_retry(handle, error);
+		leave_unsent(handle, error);
 	else
 		send_create(handle);
 }
@@ -137,9 +150,9 @@ static zxid_t czxid_to_write(const struct handle *handle, const struct value *ne
 	const struct value *read =
 		handle->content.rule == COMMIT_COMPARE ? handle->content.base : newest;
 	const struct node *own = handle->file->node;
-	const struct node *node = own->kind == NODE_DATA
-					  ? node_of_path(handle->file->fs, bytes_of_text(own->path))
-					  : own;
+	const struct node *node = own->kind == NODE_DATA ? node_of_path(handle->file->fs->nodes,
+									bytes_of_text(own->path))
+							 : own;
 	zxid_t czxid = node ? node->czxid : 0;
 
 	return czxid == 0 && read ? read->czxid : czxid;
@@ -151,7 +164,7 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 	int error = content_commit_value(&handle->content, newest, &handle->commit.value);
 
 	if (error) {
-		commit_fail(handle, -error);
+		fail(handle, -error);
 		return;
 	}
 	zk_request_set_data(&request, bytes_of_text(handle->file->node->path),
@@ -163,7 +176,7 @@ static void send_set(struct handle *handle, const struct value *newest, int32_t 
 		zk_request_expect(&request, bytes_of_text(handle->file->node->path),
 				  handle->commit.czxid);
 	handle->commit.version = version;
-	if (handle->origin == HANDLE_CREATED && version == 0 && !fence_covers(handle))
+	if (handle->origin == HANDLE_CREATED && version == 0 && !handle_is_fenced(handle))
 		due_store_ahead(handle, handle->commit.value.size, 1);
 	(void)submit(handle, &request); /* it ends the commit after a failure */
 }
@@ -199,7 +212,7 @@ static void yield_to(struct handle *handle, const struct znode *later)
 	struct content *content = &handle->content;
 
 	if (draft_size(&content->sending, 0) > 0) {
-		commit_fail(handle, ESTALE);
+		fail(handle, ESTALE);
 		return;
 	}
 	if (content->sending.sized)
@@ -207,7 +220,7 @@ static void yield_to(struct handle *handle, const struct znode *later)
 			 handle->file->node->path);
 	content_commit_done(content, content->rule == COMMIT_WHOLE ? NULL : later->value);
 	handle_see(handle, &later->stat);
-	commit_succeed(handle, 0);
+	handle->commit.then(handle, &(struct commit_result){.kind = RESULT_YIELDED});
 }
 
 /* Whether a whole value must be sent with a version. */
@@ -238,7 +251,7 @@ static void lay_over(struct handle *handle, const struct znode *newest)
 		if (holds_base(handle, &newest->stat))
 			send_set(handle, NULL, newest->stat.version);
 		else
-			commit_fail(handle, ESTALE);
+			fail(handle, ESTALE);
 		return;
 	case COMMIT_OVER:
 	case COMMIT_APPEND:
@@ -261,7 +274,7 @@ static void compare_with_absent(struct handle *handle, const struct znode *rival
 	content_commit_compares(&handle->content, base);
 	if (draft_is_empty(&handle->content.sending)) {
 		content_commit_done(&handle->content, base);
-		commit_finish(handle, 0);
+		handle->commit.then(handle, &(struct commit_result){.kind = RESULT_NOTHING});
 	} else {
 		lay_over(handle, rival);
 	}
@@ -276,7 +289,7 @@ static bool rival_exposes(const struct handle *handle, const struct znode *rival
 	const struct attrs *birth = &handle->file->birth.attrs;
 	struct attrs own = attrs_shown(birth, ATTRS_FILE, options);
 
-	attrs_merge(&own, &handle->file->node->due);
+	attrs_merge(&own, &handle->file->node->open.due);
 	return content_size(&handle->content) > 0 &&
 	       (attrs_add_readers(&own, &theirs) ||
 		(birth->narrowing.world_perms && protect_is_public(&rival->acl.list)));
@@ -287,9 +300,10 @@ static int check_rival(const struct handle *handle, const struct znode *rival)
 {
 	const struct file *file = handle->file;
 
-	if (znode_is_shown_as_dir(file->fs, rival) && !znode_is_empty_dir(file->fs, rival))
+	if (znode_is_shown_as_dir(file->fs->cache, rival) &&
+	    !znode_is_empty_dir(file->fs->cache, rival))
 		return EISDIR;
-	if (node_shows_link(rival))
+	if (znode_shows_link(rival))
 		return EEXIST;
 	if (handle->duty.has_due && !credentials_own(file->maker, &rival->attrs))
 		return EPERM;
@@ -306,25 +320,25 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 	struct handle *handle = data;
 	struct file *file = handle->file;
 	struct node *node = file->node;
-	bool is_other = !error && !file->unborn && node->czxid && znode->stat.czxid != node->czxid;
+	bool is_other = !error && !file->node->open.is_unborn && node->czxid &&
+			znode->stat.czxid != node->czxid;
 
-	if (!error && file->unborn && node->kind == NODE_FILE)
+	if (!error && needs_create(node))
 		error = check_rival(handle, znode);
 	if (!end_read(handle)) {
 		commit_proceed(handle);
-	} else if (code == ZK_NONODE && file->unborn && node->kind == NODE_FILE) {
+	} else if (code == ZK_NONODE && needs_create(node)) {
 		begin_create(handle); /* it was there for a moment only */
 	} else if (code == ZK_NONODE || is_other) {
 		file->gone = true;
-		commit_fail(handle, ESTALE);
+		fail(handle, ESTALE);
 	} else if (error) {
-		commit_fail_or_retry(handle, error);
+		leave_unsent(handle, error);
 	} else {
-		bool has_read_absent = file->unborn && node->kind == NODE_FILE &&
-				       handle->content.was_read &&
+		bool has_read_absent = needs_create(node) && handle->content.was_read &&
 				       handle->content.rule == COMMIT_OVER;
 
-		if (file->unborn)
+		if (file->node->open.is_unborn)
 			file_born(file, znode->stat.czxid);
 		file->unverified = false;
 		if (has_read_absent)
@@ -338,11 +352,10 @@ static void get_newest(struct handle *handle)
 {
 	struct file *file = handle->file;
 	/* The children tell whether a znode that was made meanwhile is a file. */
-	bool may_be_dir = file->unborn && file->node->kind == NODE_FILE;
-	unsigned want = ZNODE_STAT | ZNODE_DATA | (may_be_dir ? ZNODE_CHILDREN : 0u);
+	unsigned want = ZNODE_STAT | ZNODE_DATA | (needs_create(file->node) ? ZNODE_CHILDREN : 0u);
 
 	/* A file that may only be written to can be replaced as a whole. */
-	if (!file->unborn && handle->content.rule == COMMIT_WHOLE)
+	if (!file->node->open.is_unborn && handle->content.rule == COMMIT_WHOLE)
 		want = ZNODE_STAT;
 	commit_begin_request(&handle->commit, COMMIT_READING, file->node->path);
 	znode_get(file->fs, bytes_of_text(file->node->path), want, on_newest, handle);
@@ -370,7 +383,7 @@ static void on_refuted(void *data, int error)
 
 	free(commit_end_request(&handle->commit));
 	if (error) {
-		commit_fail_or_retry(handle, error);
+		leave_unsent(handle, error);
 		return;
 	}
 	handle->commit.is_in_doubt = false;
@@ -403,7 +416,7 @@ static void on_releases_answered(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_REPLIED || reply->outcome == ZK_OUTCOME_EXPIRED)
 		commit_proceed(handle);
 	else
-		commit_fail_or_retry(handle, reply_errno(reply));
+		leave_unsent(handle, reply_errno(reply));
 }
 
 /* A lock may have been lost before its release. A session is answered in order. */
@@ -411,15 +424,13 @@ static void await_releases(struct handle *handle)
 {
 	const char *path = handle->file->node->path;
 	struct zk_request request;
-	uint64_t id;
 	int error;
 
 	zk_request_exists(&request, bytes_of_text(path), false);
 	request.session_bound = true;
-	error = client_submit(handle->file->fs->client, &request, on_releases_answered, handle,
-			      &id);
+	error = fetch_submit(handle->file->fs, &request, on_releases_answered, handle, NULL);
 	if (error)
-		commit_fail_or_retry(handle, -error);
+		leave_unsent(handle, -error);
 	else
 		commit_begin_request(&handle->commit, COMMIT_READING, path);
 }
@@ -428,17 +439,18 @@ void commit_proceed(struct handle *handle)
 {
 	struct file *file = handle->file;
 	/* An unborn file that needs no create is D/.data, and D may have got data meanwhile. */
-	bool is_known = !file->unborn && !file->unverified && !handle->commit.is_guarded;
+	bool is_known =
+		!file->node->open.is_unborn && !file->unverified && !handle->commit.is_guarded;
 
 	if (file->unlinked || handle_is_barred(handle) || grants_have(&handle->grants, GRANT_LOST))
-		commit_fail(handle, EIO);
+		fail(handle, EIO);
 	else if (handle->commit.is_in_doubt)
 		refute_last_write(handle);
 	else if (grants_have(&handle->grants, GRANT_RELEASING))
 		await_releases(handle);
 	else if (file->gone)
-		commit_fail(handle, ESTALE);
-	else if (file->unborn && file->node->kind == NODE_FILE)
+		fail(handle, ESTALE);
+	else if (needs_create(file->node))
 		begin_create(handle);
 	else if (is_known && handle->content.rule == COMMIT_WHOLE && !handle->commit.yields)
 		send_set(handle, NULL, -1);
@@ -497,13 +509,12 @@ static struct value *value_to_compare(const struct handle *handle, const struct 
 static void delete_again(struct fs *fs, const char *path, zxid_t czxid)
 {
 	struct zk_request request;
-	uint64_t id;
 
 	zk_request_delete(&request, bytes_of_text(path), 0);
 	zk_request_expect(&request, bytes_of_text(path), czxid);
 	request.session_bound = true;
-	znode_deleted(fs, bytes_of_text(path));
-	if (client_submit(fs->client, &request, NULL, NULL, &id) != 0)
+	znode_deleted(fs_cache(fs), bytes_of_text(path));
+	if (fetch_submit(fs, &request, NULL, NULL, NULL) != 0)
 		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
 }
 
@@ -513,8 +524,8 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	struct fs *fs = file->fs;
 	struct zk_create2_response created = {.path = bytes_of_text(path)};
 	/* A sequential file has its name only now; the kernel has it in the mode directory. */
-	bool is_named = is_create(handle) && reply_created(reply, &created) && file->unborn &&
-			file->dir->kind == NODE_MODE;
+	bool is_named = is_create(handle) && reply_created(reply, &created) &&
+			file->node->open.is_unborn && file->dir->kind == NODE_MODE;
 	struct bytes path_bytes = created.path;
 	struct value *value = NULL;
 	struct zk_stat stat;
@@ -523,13 +534,14 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (has_stat) {
 		value = value_new(buf_bytes(&handle->commit.value), &stat);
 		if (is_create(handle)) {
-			znode_created(fs, path_bytes, buf_bytes(&handle->commit.value), &stat);
-			znode_acl_set(fs, path_bytes, &file->birth.acls, &stat);
+			znode_created(fs_cache(fs), path_bytes, buf_bytes(&handle->commit.value),
+				      &stat);
+			znode_acl_set(fs_cache(fs), path_bytes, &file->birth.acls, &stat);
 		} else {
-			znode_set(fs, path_bytes, value, &stat);
+			znode_set(fs_cache(fs), path_bytes, value, &stat);
 		}
 	} else {
-		znode_forget(fs, path_bytes, ZNODE_STAT | ZNODE_DATA);
+		znode_forget(fs_cache(fs), path_bytes, ZNODE_STAT | ZNODE_DATA);
 		value = value_to_compare(handle, reply);
 	}
 	if (is_create(handle))
@@ -540,16 +552,16 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (is_create(handle))
 		tether_note_created(fs, path_bytes, created.stat.czxid);
 	if (is_create(handle) && !file->unlinked)
-		predecessors_note_successor(&fs->predecessors, path_bytes);
+		predecessors_note_successor(&fs->names.predecessors, path_bytes);
 	if (is_named)
-		node_move(fs, file->node, path_bytes, created.stat.czxid);
+		node_move(fs->nodes, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
 	/* An open file may have become a directory, whose .data shows this value. */
 	if ((!file->node->attached || handle->name == HANDLE_ALIASED) && !is_create(handle))
 		change_raise_value(fs, path_bytes);
 	if (is_named)
 		inject_reveal(fs, file->dir, file->shown, file->node);
-	if (file->unborn)
+	if (file->node->open.is_unborn)
 		file_born(file, value ? value->czxid : reply->zxid);
 	if (is_create(handle))
 		birth_note_creator(&file->birth, file->node, &handle->viewer);
@@ -557,10 +569,9 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 		delete_again(fs, path, file->node->czxid);
 	content_commit_done(&handle->content, value);
 	handle_see(handle, has_stat ? &stat : NULL);
-	if (has_stat)
-		file_note_version(file, &stat, handle->commit.turn);
-	due_check_setuid(handle);
-	commit_succeed(handle, value ? value->mzxid : 0);
+	handle->commit.then(handle, &(struct commit_result){RESULT_WRITTEN,
+							    .mzxid = value ? value->mzxid : 0,
+							    .stat = has_stat ? &stat : NULL});
 	value_drop(value);
 }
 
@@ -594,7 +605,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 			    handle->content.rule != COMMIT_COMPARE &&
 			    (handle->content.rule != COMMIT_WHOLE || is_conditional(handle));
 
-	znode_forget(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(fs), bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, own_change(handle), bytes_of_text(path), false);
 	if (handle->tether && is_create(handle) && reply->outcome == ZK_OUTCOME_UNKNOWN) {
 		tether_cut_in_doubt(handle->tether);
@@ -605,7 +616,7 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		handle->commit.delay = COMMIT_ON_TIME;
 		commit_proceed(handle);
 	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT && is_overtaken(handle)) {
-		commit_fail(handle, ETIMEDOUT);
+		fail(handle, ETIMEDOUT);
 	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT) {
 		handle->commit.losses = reply->losses;
 		handle->commit.delay = COMMIT_ON_TIME;
@@ -622,11 +633,11 @@ static void take_failure(struct handle *handle, const struct zk_reply *reply, co
 		get_newest(handle); /* lay it over the version that was faster */
 	} else if (reply->outcome == ZK_OUTCOME_TIMED_OUT ||
 		   (code == ZK_THROTTLEDOP && handle_has_patience(handle))) {
-		commit_fail_or_retry(handle, reply_errno(reply));
+		leave_unsent(handle, reply_errno(reply));
 	} else {
 		if (code == ZK_NONODE && !is_create(handle))
 			file->gone = true;
-		commit_fail(handle, outcome_errno(handle, reply));
+		fail(handle, outcome_errno(handle, reply));
 	}
 }
 
@@ -646,10 +657,10 @@ static void take_wrong_hit(struct handle *handle, const char *path)
 
 	log_warn("file", "%s: it was removed and created again, and a write has hit the new file",
 		 path);
-	znode_forget(file->fs, bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(file->fs), bytes_of_text(path), ZNODE_STAT | ZNODE_DATA);
 	change_own_end(file->fs, own_change(handle), bytes_of_text(path), false);
 	file->gone = true;
-	commit_fail(handle, EIO);
+	fail(handle, EIO);
 }
 
 static void take_reply(struct handle *handle, const struct zk_reply *reply)
@@ -658,7 +669,7 @@ static void take_reply(struct handle *handle, const struct zk_reply *reply)
 
 	reply_log_unknown(reply, handle->commit.path);
 	if (reply->outcome == ZK_OUTCOME_LATE) {
-		commit_take_late(handle);
+		handle->commit.then(handle, &(struct commit_result){.kind = RESULT_LATE});
 		return;
 	}
 	path = commit_end_request(&handle->commit);

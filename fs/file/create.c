@@ -19,6 +19,8 @@
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
+static void open_missing(struct opening *opening);
+
 /* ---- creating by the first commit ---- */
 
 static int32_t create_flags(const struct opening *opening)
@@ -37,15 +39,15 @@ static void create_unborn(struct opening *opening)
 
 	/* Any number of these can be written under one name. */
 	if (opening->mode.sequential || opening->mode.tethered)
-		opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(opening->path));
+		opening->node =
+			node_new_detached(fs->nodes, NODE_FILE, bytes_of_text(opening->path));
 	else
-		opening->node = node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE,
+		opening->node = node_get(fs->nodes, opening->is_data ? NODE_DATA : NODE_FILE,
 					 bytes_of_text(opening->path), NULL, 0);
 	node_hold(opening->node);
 	file = file_of(fs, opening->node);
-	file->unborn = true;
-	file->dir = opening->dir;
-	node_hold(file->dir);
+	file->node->open.is_unborn = true;
+	file->dir = node_hold(opening->dir);
 	file->shown = mem_strdup(opening->shown);
 	file->create_flags = create_flags(opening);
 	file->made_ms = msec_wall();
@@ -56,7 +58,7 @@ static void create_unborn(struct opening *opening)
 	file->maker = opening->credentials;
 	opening->credentials = NULL;
 	opening->origin = HANDLE_CREATES;
-	list_append(&file->dir->unborn, &file->unborn_link);
+	list_append(&file->dir->open.unborn, &file->unborn_link);
 	opening_answer(opening, opening->flags);
 }
 
@@ -81,19 +83,18 @@ static void made(struct opening *opening, struct bytes path, const struct zk_sta
 
 	opening_set_value(opening, value_new(bytes_of("", 0), stat));
 	if (opening->is_data) {
-		znode_set(fs, path, opening->value, stat);
+		znode_set(fs_cache(fs), path, opening->value, stat);
 	} else {
-		znode_created(fs, path, bytes_of("", 0), stat);
-		znode_acl_set(fs, path, &opening->birth.acls, stat);
+		znode_created(fs_cache(fs), path, bytes_of("", 0), stat);
+		znode_acl_set(fs_cache(fs), path, &opening->birth.acls, stat);
 		tether_note_created(fs, path, stat->czxid);
-		predecessors_note_successor(&fs->predecessors, path);
+		predecessors_note_successor(&fs->names.predecessors, path);
 		ttl_remember(fs, path, &opening->mode, stat->czxid);
 		admit_note_stored(fs, path, 0, true);
 		opening->origin = HANDLE_CREATED;
 	}
-	opening->node =
-		node_get(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL, stat->czxid);
-	node_hold(opening->node);
+	opening->node = node_hold(node_get(fs->nodes, opening->is_data ? NODE_DATA : NODE_FILE,
+					   path, NULL, stat->czxid));
 	birth_note_creator(&opening->birth, opening->node, &opening->request->caller);
 	opening->node->creator.is_mkstemp =
 		opening->birth.is_default && opening->birth.asked_mode == 0600 &&
@@ -114,18 +115,18 @@ static void on_other(void *data, int32_t code, int error, struct znode *znode)
 		open_missing(opening); /* it was there for a moment only */
 	} else if (code != ZK_OK) {
 		opening_refuse(opening, code == ZK_NONODE ? ESTALE : error);
-	} else if (znode_is_shown_as_dir(fs, znode)) {
+	} else if (znode_is_shown_as_dir(fs->cache, znode)) {
 		opening_refuse(opening, opening->mode.ephemeral ? EEXIST : EISDIR);
-	} else if (node_shows_link(znode)) {
+	} else if (znode_shows_link(znode)) {
 		opening_ask_for_retry(opening); /* the kernel follows it */
 	} else if (opening->mode.ephemeral &&
 		   znode->stat.ephemeral_owner !=
 			   zk_client_session_id(client_session(fs->client))) {
 		opening_refuse(opening, EEXIST);
 	} else {
-		opening->node = node_get(fs, NODE_FILE, bytes_of_text(opening->path), NULL,
-					 znode->stat.czxid);
-		node_hold(opening->node);
+		opening->node =
+			node_hold(node_get(fs->nodes, NODE_FILE, bytes_of_text(opening->path), NULL,
+					   znode->stat.czxid));
 		open_existing(opening);
 	}
 }
@@ -186,7 +187,6 @@ static void on_created(struct request *request, const struct zk_reply *reply, vo
 	struct bytes path = bytes_of_text(opening->path);
 	bool exists = reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_NODEEXISTS;
 
-	(void)request; /* it is opening->request */
 	if (reply_errno(reply) == 0) {
 		take_created(opening, reply);
 		return;
@@ -222,8 +222,8 @@ static void create_now(void *data, int error)
 		return;
 	birth_after_create(&opening->birth, path, opening->mode.sequential);
 	/* Unlike exists, this sets the data watch only if the create succeeds. */
-	if (fs->znodes.one_shot && !opening->mode.sequential)
-		znode_refresh(fs, path, ZNODE_DATA);
+	if (fs->cache->one_shot && !opening->mode.sequential)
+		znode_refresh(fs_cache(fs), path, ZNODE_DATA);
 }
 
 /* ---- creating .data now: null data becomes empty ---- */
@@ -238,14 +238,13 @@ static void on_data_set(struct request *request, const struct zk_reply *reply, v
 	int error = reply_errno(reply);
 	struct zk_stat stat;
 
-	(void)request; /* it is opening->request */
 	if (!error && reply_stat(reply, &stat)) {
 		made(opening, path, &stat);
 		change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, true);
 		answer_made(opening);
 		return;
 	}
-	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(fs), path, ZNODE_STAT | ZNODE_DATA);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, !error);
 	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION)
 		make_data_now(opening); /* the value has changed: look again */
@@ -271,8 +270,8 @@ static void on_dir_value(void *data, int32_t code, int error, struct znode *znod
 	} else if (opening->flags & O_EXCL || opening->is_mknod) {
 		opening_refuse(opening, EEXIST);
 	} else {
-		opening->node = node_get(fs, NODE_DATA, path, NULL, znode->stat.czxid);
-		node_hold(opening->node);
+		opening->node =
+			node_hold(node_get(fs->nodes, NODE_DATA, path, NULL, znode->stat.czxid));
 		open_existing(opening);
 	}
 }
@@ -358,12 +357,12 @@ static void on_tethered_name(void *data, int32_t code, int error, struct znode *
 
 static bool has_unborn_rival(const struct opening *opening)
 {
-	const struct node *node = node_of_path(opening->fs, bytes_of_text(opening->path));
+	const struct node *node = node_of_path(opening->fs->nodes, bytes_of_text(opening->path));
 
-	return node && node_is_unborn(node) && !opening->mode.sequential;
+	return node && node->open.is_unborn && !opening->mode.sequential;
 }
 
-void open_missing(struct opening *opening)
+static void open_missing(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 	struct bytes dir_path = bytes_of_text(opening->dir->path);
@@ -383,6 +382,43 @@ void open_missing(struct opening *opening)
 		access_check(fs, dir_path, ZK_PERM_CREATE, on_may_create, opening);
 }
 
+/* Create the file after all, if the node that was found turns out to be gone. */
+static void finish_found(struct opening *opening, int error)
+{
+	if (!error) {
+		opening_answer(opening, opening->flags);
+	} else if (error != ENOENT && error != ESTALE) {
+		opening_refuse(opening, error);
+	} else {
+		node_detach(opening->fs->nodes, opening->node);
+		node_drop(opening->fs->nodes, opening->node);
+		opening->node = NULL;
+		opening_set_value(opening, NULL);
+		opening->is_confirmed = false;
+		open_missing(opening);
+	}
+}
+
+static void on_renewed(void *data, int error, struct value *value)
+{
+	struct opening *opening = data;
+
+	opening_set_value(opening, value);
+	opening->is_confirmed = !error;
+	finish_found(opening, error);
+}
+
+static void on_found(void *data, int error)
+{
+	struct opening *opening = data;
+
+	if (!error && opening->mode.ttl_ms)
+		ttl_renew(opening->request, opening->node, opening->mode.ttl_ms, on_renewed,
+			  opening);
+	else
+		finish_found(opening, error);
+}
+
 void file_create(struct request *request, struct node *dir, const char *shown_name,
 		 struct bytes path, const struct create_mode *mode, struct birth *birth,
 		 struct fuse_file_info *fi)
@@ -390,8 +426,8 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	struct fs *fs = request->fs;
 	struct opening *opening = opening_new(request, NULL, fi);
 
-	opening->dir = dir;
-	node_hold(dir);
+	opening->then = on_found;
+	opening->dir = node_hold(dir);
 	opening->shown = mem_strdup(shown_name);
 	opening->path = bytes_dup(path);
 	if (mode)
@@ -403,8 +439,8 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	opening->credentials = credentials_new(request);
 	/* In .ephemeral, the name may belong to another session, so the create must fail. */
 	if (may_be_other_s(opening) && !opening->mode.ephemeral)
-		opening->node =
-			node_of_key(fs, opening->is_data ? NODE_DATA : NODE_FILE, path, NULL);
+		opening->node = node_of_key(fs->nodes, opening->is_data ? NODE_DATA : NODE_FILE,
+					    path, NULL);
 	if (opening->node && opening->node->is_link) {
 		opening->node = NULL;
 		opening_ask_for_retry(opening);

@@ -1,4 +1,4 @@
-#include "fs/file/doubt.h"
+#include "fs/file/commit_impl.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -6,7 +6,6 @@
 #include "fs/base/reply.h"
 #include "src/base/mem.h"
 #include "src/zk/changed.h"
-#include "src/zk/code.h"
 #include "src/zk/opcode.h"
 
 struct refuting {
@@ -96,14 +95,12 @@ static void build_question(const struct zk_doubt *doubt, struct zk_request *ret_
 /* No standby session may answer, and the sync brings the server up to date. */
 static void probe(struct refuting *refuting)
 {
-	struct client *client = refuting->fs->client;
 	struct zk_request request;
-	uint64_t id;
 	int error;
 
 	zk_request_sync(&request, bytes_of_text("/"));
 	request.session_bound = true;
-	error = client_submit(client, &request, NULL, NULL, &id);
+	error = fetch_submit(refuting->fs, &request, NULL, NULL, NULL);
 	if (!error) {
 		if (refuting->asks_history)
 			build_question(&refuting->doubt, &request);
@@ -111,7 +108,7 @@ static void probe(struct refuting *refuting)
 			zk_doubt_probe(&refuting->doubt, &request);
 		request.session_bound = true;
 		refuting->opcode = request.opcode;
-		error = client_submit(client, &request, on_probed, refuting, &id);
+		error = fetch_submit(refuting->fs, &request, on_probed, refuting, NULL);
 	}
 	if (error)
 		conclude(refuting, -error);

@@ -28,7 +28,7 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 {
 	const struct node *node = handle->file->node;
 
-	if (handle->file->unborn)
+	if (handle->file->node->open.is_unborn)
 		return handle->origin == HANDLE_CREATES;
 	if (handle->origin == HANDLE_CREATED && !handle->released &&
 	    !due_restricts(handle->file->fs, node, change) &&
@@ -42,7 +42,7 @@ static bool can_wait_for(const struct handle *handle, const struct viewer *calle
 void due_add(struct node *node, const struct attrs *change)
 {
 	due_cancel(node, change->has);
-	attrs_merge(&node->due, change);
+	attrs_merge(&node->open.due, change);
 }
 
 bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change)
@@ -55,9 +55,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 		due_add(node, change);
 		return true;
 	}
-	list_for_each (&file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
+	list_for_each_item (&file->handles, struct handle, handle) {
 		if (handle->lost || !can_wait_for(handle, caller, change))
 			continue;
 		due_add(node, change);
@@ -74,7 +72,7 @@ static bool has_setuid(const struct attrs *attrs)
 
 static void lose_setuid(struct handle *handle)
 {
-	handle->file->node->loses_setuid = true;
+	handle->file->node->open.loses_setuid = true;
 	handle->duty.has_due = true;
 	inval_inode(handle->file->fs, handle->file->node->nodeid);
 }
@@ -87,7 +85,7 @@ void due_clear_setuid(struct handle *handle, const struct viewer *caller)
 	if (caller->user == 0 || node->kind != NODE_FILE)
 		return;
 	handle->duty.clears_setuid = true;
-	attrs_merge(&attrs, &node->due);
+	attrs_merge(&attrs, &node->open.due);
 	if (has_setuid(&attrs))
 		lose_setuid(handle);
 }
@@ -105,10 +103,10 @@ void due_check_setuid(struct handle *handle)
 
 void due_cancel(struct node *node, unsigned fields)
 {
-	node->due.has &= ~fields;
+	node->open.due.has &= ~fields;
 	if (!(fields & ATTRS_MODE))
 		return;
-	node->loses_setuid = false;
+	node->open.loses_setuid = false;
 	if (node->file)
 		list_for_each (&node->file->handles, at)
 			list_item(at, struct handle, link)->duty.clears_setuid = false;
@@ -134,12 +132,12 @@ static void on_stored(void *data, int error)
 	free(data);
 	/* Attributes that were set again during the request still have to be stored. */
 	if (!error)
-		node->due.has &= attrs_differences(&node->due, &storing.change.attrs);
-	if (!error && node->due.has && content_is_clean(&handle->content)) {
+		node->open.due.has &= attrs_differences(&node->open.due, &storing.change.attrs);
+	if (!error && node->open.due.has && content_is_clean(&handle->content)) {
 		due_store(handle, storing.change.mzxid, storing.then, storing.data);
 		return;
 	}
-	if (error || !node->due.has)
+	if (error || !node->open.due.has)
 		due_drop(handle);
 	storing.then(storing.data, error);
 }
@@ -161,13 +159,14 @@ static void on_stored_ahead(void *data, int error)
 void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 {
 	struct node *node = handle->file->node;
-	struct attr_change change = {
-		.attrs = node->due, .clears_setuid = node->loses_setuid, .precedes_write = true};
+	struct attr_change change = {.attrs = node->open.due,
+				     .clears_setuid = node->open.loses_setuid,
+				     .precedes_write = true};
 
 	if (!handle->duty.has_due || handle->duty.stores_ahead ||
 	    !draft_is_empty(&handle->content.draft))
 		return;
-	attrs_stamp_next(&change.attrs, bytes_of_text(node->path), size, version);
+	attrs_stamp_new(&change.attrs, bytes_of_text(node->path), size, version);
 	handle->duty.stores_ahead = true;
 	handle_hold(handle);
 	attr_store(handle->file->fs, node, &change, on_stored_ahead, handle);
@@ -176,9 +175,10 @@ void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *data)
 {
 	struct file *file = handle->file;
-	struct storing storing = {handle, {.attrs = file->node->due, .mzxid = mzxid}, then, data};
+	struct storing storing = {
+		handle, {.attrs = file->node->open.due, .mzxid = mzxid}, then, data};
 
-	storing.change.clears_setuid = file->node->loses_setuid;
+	storing.change.clears_setuid = file->node->open.loses_setuid;
 	/* An mtime that was set after a later write belongs to the commit of that write. */
 	if (!content_is_clean(&handle->content))
 		storing.change.attrs.has &= ~(unsigned)ATTRS_MTIME;

@@ -30,7 +30,7 @@ static uint32_t facts_of_draft(const struct handle *handle)
 	bool is_empty = draft->sized ? draft->size == 0
 				     : handle->origin == HANDLE_CREATES && draft_is_empty(draft);
 
-	return fact_if(handle_is_uncommitted(handle) || handle_is_committing(handle), DRAFT) |
+	return fact_if(handle_has_draft(handle), DRAFT) |
 	       fact_if(content->written || handle->duty.has_due || handle_is_committing(handle),
 		       EDITED) |
 	       fact_if(is_unfinished, UNFINISHED) | fact_if(is_empty, EMPTY) |
@@ -46,8 +46,8 @@ uint32_t facts_of_handle(const struct handle *handle)
 
 	return facts_of_draft(handle) | handle->remembered |
 	       fact_if(handle->content.append, APPENDS) | fact_if(handle->is_tethered, TETHERED) |
-	       fact_if(file->unborn, UNBORN) |
-	       fact_if(file->unborn && !file->node->attached, NAMELESS) |
+	       fact_if(file->node->open.is_unborn, UNBORN) |
+	       fact_if(file->node->open.is_unborn && !file->node->attached, NAMELESS) |
 	       fact_if(handle->lock_count > 0, LOCKED) | fact_if(handle_is_barred(handle), LOST);
 }
 

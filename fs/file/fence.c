@@ -12,9 +12,10 @@ static size_t value_size_max(const struct handle *handle)
 	/* A setData has the request's header, a path, the value's size and a version. */
 	size_t set_size = 8 + (4 + strlen(file->node->path)) + 4 + 4;
 	/* The draft's own limit allows for the ACL of a create. */
-	size_t size_max =
-		file->unborn ? handle->content.draft.size_max : fs_request_size_max(file->fs);
-	size_t overhead = size + 2 * (size_t)ZK_MULTI_HEADER_SIZE + (file->unborn ? 0 : set_size);
+	size_t size_max = file->node->open.is_unborn ? handle->content.draft.size_max
+						     : fs_request_size_max(file->fs);
+	size_t overhead = size + 2 * (size_t)ZK_MULTI_HEADER_SIZE +
+			  (file->node->open.is_unborn ? 0 : set_size);
 
 	if (size == 0)
 		return SIZE_MAX;
@@ -38,25 +39,10 @@ int fence_edit(struct handle *handle, const struct request *request)
 		return EIO;
 	if (handle->content.append && grants_have(&handle->grants, GRANT_LOST))
 		handle_commit(handle, NULL, NULL);
-	if (!handle_is_uncommitted(handle) && !handle_is_committing(handle))
+	if (!handle_has_draft(handle))
 		grants_release(&handle->grants);
 	/* A draft that lacks a refused edit must fail too. */
 	grants_merge(&handle->grants, &request->grants);
 	handle->content.fenced_size_max = value_size_max(handle);
 	return grants_have(&handle->grants, GRANT_LOST) ? EIO : 0;
-}
-
-bool fence_covers(const struct handle *handle)
-{
-	for (size_t i = 0; i < handle->grants.count; i++) {
-		if (handle->grants.items[i]->state != GRANT_RELEASED)
-			return true;
-	}
-	return handle->fence != NULL;
-}
-
-int fence_add_checks(struct handle *handle, struct zk_request *request)
-{
-	return checks_add(handle->file->fs, &handle->grants, handle->fence, request,
-			  &handle->checks);
 }

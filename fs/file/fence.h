@@ -5,7 +5,7 @@
 
 /*
  * Fences: the locks on which the commit of a handle depends, and which its transaction checks
- * (fs/request/checks.h). They are the handle's own lock, shared or not, and the grants under which its
+ * (fs/core/checks.h). They are the handle's own lock, shared or not, and the grants under which its
  * draft was edited. A grant stops counting once the server has confirmed its release. One that is
  * lost fails the draft, even after the lock's descriptor has been closed.
  *
@@ -17,11 +17,5 @@ void fence_set(struct handle *handle, const char *path);
 
 /* The request is about to edit the handle's draft. Return 0, or EIO if it must not. */
 int fence_edit(struct handle *handle, const struct request *request);
-
-/* Whether the handle's commit depends on a lock, held or lost. */
-bool fence_covers(const struct handle *handle);
-
-/* checks_add for the write of a commit. handle->checks then describes the request. */
-int fence_add_checks(struct handle *handle, struct zk_request *request);
 
 #endif

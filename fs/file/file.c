@@ -7,19 +7,15 @@
 
 #include "fs/base/reply.h"
 #include "fs/core/inval.h"
-#include "fs/core/znode_live.h"
 #include "fs/events/inject.h"
-#include "fs/file/admit.h"
 #include "fs/file/closer.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
-#include "fs/file/handle.h"
 #include "fs/file/refresh.h"
 #include "fs/file/settle.h"
 #include "fs/file/sync.h"
 #include "fs/file/temporary.h"
-#include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 
@@ -34,8 +30,10 @@ struct operation {
 	struct admit_edit effect; /* of the edit */
 	const void *bytes;        /* WRITE: the caller's, until keep_bytes */
 	void *data;               /* owned */
-	uint64_t lock_owner;      /* FLUSH */
-	bool attr;                /* the answer is the attributes */
+	struct handle *out;       /* copy_file_range; held */
+	size_t out_offset;
+	uint64_t lock_owner; /* FLUSH */
+	bool attr;           /* the answer is the attributes */
 	bool synchronous;
 	bool commits; /* fsync: its own commit goes through the leader, as a sync would */
 };
@@ -44,10 +42,8 @@ static struct operation *operation_new(struct request *request, struct handle *h
 {
 	struct operation *operation = mem_zalloc(sizeof(*operation));
 
-	request_hold(request);
-	handle_hold(handle);
-	operation->request = request;
-	operation->handle = handle;
+	operation->request = request_hold(request);
+	operation->handle = handle_hold(handle);
 	return operation;
 }
 
@@ -72,13 +68,12 @@ static void on_newest(void *data, int32_t code, int error, struct znode *znode)
 static void take_newest(struct operation *operation)
 {
 	const struct file *file = operation->handle->file;
+	struct bytes path = bytes_of_text(file->node->path);
 
 	if (operation->handle->lock_count > 0)
-		znode_get_live(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA,
-			       on_newest, operation);
+		znode_get_live(file->fs, path, ZNODE_STAT | ZNODE_DATA, on_newest, operation);
 	else
-		znode_get(file->fs, bytes_of_text(file->node->path), ZNODE_STAT | ZNODE_DATA,
-			  on_newest, operation);
+		znode_get(file->fs, path, ZNODE_STAT | ZNODE_DATA, on_newest, operation);
 }
 
 /* Take what the caller itself, or a process that it descends from, has written. */
@@ -116,7 +111,7 @@ static bool must_ask(struct handle *handle, const struct viewer *caller, size_t 
 static bool may_be_lost(const struct handle *handle)
 {
 	return handle->lost || handle->discarded ||
-	       (handle->lock_count > 0 && handle->file->fs->lacks_quorum);
+	       (handle->lock_count > 0 && handle->file->fs->outage.lacks_quorum);
 }
 
 /* ---- READ ---- */
@@ -248,7 +243,7 @@ static int check_writable(struct handle *handle, size_t size)
 	const struct file *file = handle->file;
 	int error;
 
-	if (file->fs->closing) {
+	if (file->fs->ending.closing) {
 		/* Its close must not commit a value that lacks this write. */
 		handle_discard_unfinished(handle);
 		return EIO;
@@ -340,7 +335,7 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 	(void)znode; /* the server has answered: that is enough */
 	if (code == ZK_OK || code == ZK_NONODE || code == ZK_NOAUTH)
 		error = 0;
-	if (operation->request->fs->lacks_quorum)
+	if (operation->request->fs->outage.lacks_quorum)
 		error = EROFS;
 	if (error)
 		edit_now(operation, error);
@@ -351,7 +346,7 @@ static void on_live(void *data, int32_t code, int error, struct znode *znode)
 /* Without a session, the first write has to fail: errors of later ones are often ignored. */
 static bool must_wait_for_session(struct handle *handle)
 {
-	if (handle->file->fs->session_live)
+	if (handle->file->fs->session.is_live)
 		return false;
 	return !handle->content.written && !may_be_lost(handle);
 }
@@ -505,22 +500,17 @@ static void wait_for_file(struct operation *operation)
 	struct file *file = handle->file;
 	struct join *join = join_begin(run_fsync, operation);
 
-	join_wait(join);
-	file_before_sync(file->fs, join_done, join);
+	file_before_sync(file->fs, join_done, join_wait(join));
 	if (!handle->writable) {
-		join_wait(join);
-		file_react(file, ON_SYNC, 0, join_done, join);
+		file_react(file, ON_SYNC, 0, join_done, join_wait(join));
 		join_end(join);
 		return;
 	}
-	if (file->committing && file->committing != handle) {
-		join_wait(join);
-		handle_await(file->committing, join_done, join);
-	}
+	if (file->committing && file->committing != handle)
+		handle_await(file->committing, join_done, join_wait(join));
 	/* A commit that began before this call is no barrier for it. */
 	operation->commits = !draft_is_empty(&handle->content.draft);
-	join_wait(join);
-	handle_react(handle, ON_SYNC, 0, join_done, join);
+	handle_react(handle, ON_SYNC, 0, join_done, join_wait(join));
 	join_end(join);
 }
 
@@ -670,7 +660,7 @@ static void on_settled(void *data, int error)
 		else
 			commit_then(operation, ON_SETTLE, on_truncated);
 	}
-	node_drop(fs, node);
+	node_drop(fs->nodes, node);
 	request_drop(request);
 }
 
@@ -692,24 +682,16 @@ void file_truncate(struct request *request, struct node *node, struct fuse_file_
 		return;
 	}
 	truncation = mem_alloc(sizeof(*truncation));
-	*truncation = (struct truncation){.request = request, .node = node, .size = (size_t)size};
-	request_hold(request);
-	node_hold(node);
+	*truncation = (struct truncation){
+		.request = request_hold(request), .node = node_hold(node), .size = (size_t)size};
 	file_settle(node, on_settled, truncation);
 }
 
 /* ---- copy_file_range ---- */
 
-struct copying {
-	struct handle *out; /* held */
-	size_t out_offset;
-};
-
 static void run_copy(struct operation *operation, int error)
 {
-	struct copying *copying = operation->data;
-	struct handle *out = copying->out;
-	size_t out_offset = copying->out_offset;
+	struct handle *out = operation->out;
 	struct buf scratch;
 	struct bytes bytes;
 	struct operation *writing;
@@ -721,7 +703,7 @@ static void run_copy(struct operation *operation, int error)
 		bytes = content_read(&operation->handle->content, operation->offset,
 				     operation->size, &scratch);
 		writing = operation_new(operation->request, out);
-		writing->offset = out_offset;
+		writing->offset = operation->out_offset;
 		writing->size = bytes_size(bytes);
 		writing->bytes = writing->data = mem_dup(bytes.data, bytes_size(bytes));
 		buf_release(&scratch);
@@ -741,7 +723,6 @@ void file_copy_range(struct request *request, struct fuse_file_info *in, off_t i
 {
 	struct handle *handle = handle_of(in);
 	struct operation *operation;
-	struct copying *copying;
 	size_t available;
 
 	if (may_be_lost(handle)) {
@@ -749,15 +730,13 @@ void file_copy_range(struct request *request, struct fuse_file_info *in, off_t i
 		return;
 	}
 	operation = operation_new(request, handle);
-	copying = mem_alloc(sizeof(*copying));
-	*copying = (struct copying){.out = handle_of(out), .out_offset = (size_t)out_offset};
-	handle_hold(copying->out);
+	operation->out = handle_hold(handle_of(out));
+	operation->out_offset = (size_t)out_offset;
 	operation->run = run_copy;
 	operation->offset = (size_t)in_offset;
 	/* cp asks for far more than a value can have. */
 	available = fs_request_size_max(request->fs);
 	operation->size = size < available ? size : available;
-	operation->data = copying;
 	if (must_ask(handle, &request->caller, (size_t)in_offset))
 		take_newest(operation);
 	else

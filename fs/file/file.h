@@ -1,9 +1,6 @@
 #ifndef FS_FILE_H
 #define FS_FILE_H
 
-#include <stdint.h>
-
-#include "fs/core/fs.h"
 #include "fs/request/request.h"
 
 struct birth;
@@ -15,13 +12,13 @@ struct handle;
  * the file is unborn.
  *
  * Regular files are opened with FOPEN_DIRECT_IO, so every read(2) and write(2)
- * comes here, and each handle has a value of its own (fs/file/content.h). The page
+ * comes here, and each handle has a value of its own (fs/handle/content.h). The page
  * cache belongs to the inode: it would show one handle pieces of two versions.
  * Some system calls use it all the same (fs/file/pages.c).
  *
  * Open, write and close are one setData, so that nobody sees a value half
  * written. The table in fs/file/policy.c decides when a handle is committed.
- * Until then, fs/file/view.h says who sees what.
+ * Until then, fs/handle/view.h says who sees what.
  *
  * The znode of a new file is made together with its value, by the first commit.
  * Only with O_EXCL, in a mode directory, and where the parent isn't known to

@@ -1,16 +1,14 @@
 #include "fs/file/handle.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/path_map.h"
 #include "fs/core/inval.h"
-#include "fs/file/access.h"
 #include "fs/file/tether.h"
-#include "fs/file/ttl.h"
+#include "fs/request/timer.h"
 #include "src/base/assert.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/opcode.h"
 
@@ -34,42 +32,10 @@ struct files *files_new(struct fs *fs)
 	buf_init(&files->acl_memory, ZK_JUTE_MAXBUFFER_DEFAULT);
 	/* The options were checked when they were read. */
 	ASSERT(zk_acls_parse(fs->options->acl, &files->acl_memory, &files->acls) == 0);
-	(void)uv_timer_init(&fs->loop->uv, &files->timer); /* never fails */
-	files->timer.data = files;
-	files->outage_timer = mem_alloc(sizeof(*files->outage_timer));
-	(void)uv_timer_init(&fs->loop->uv, files->outage_timer); /* never fails */
-	files->outage_timer->data = files;
+	timer_init(&files->timer, fs, files);
+	files->outage_timer = timer_new(fs, files);
 	files->rescue = rescue_new(fs);
 	return files;
-}
-
-static void handle_free(struct handle *handle);
-static void file_free(struct file *file);
-
-void files_free(struct files *files)
-{
-	if (!files)
-		return;
-	for (struct list *at; (at = list_first(&files->all));) {
-		struct file *file = list_item(at, struct file, link);
-
-		for (struct list *link; (link = list_first(&file->handles));) {
-			handle_rescue(list_item(link, struct handle, link), RESCUE_LOST);
-			handle_free(list_item(link, struct handle, link));
-		}
-		file_free(file);
-	}
-	tether_free_all(files->fs);
-	holders_release(&files->holders);
-	heap_release(&files->idle);
-	ttl_release(&files->with_ttl);
-	access_release(&files->access);
-	buf_release(&files->acl_memory);
-	rescue_free(files->rescue);
-	files->fs->files = NULL;
-	files->outage_timer->data = files->outage_timer;
-	uv_close((uv_handle_t *)files->outage_timer, loop_free_data);
-	uv_close((uv_handle_t *)&files->timer, loop_free_data);
 }
 
 /* ---- their memory ---- */
@@ -85,43 +51,6 @@ int file_admit_value(struct fs *fs, const struct value *value, const struct valu
 }
 
 /* ---- a file ---- */
-
-static bool is_unborn(const struct node *node)
-{
-	return node->file->unborn;
-}
-
-/* Frees nothing: the file may be the last to hold the node that the caller goes on with. */
-static void gone(struct node *node)
-{
-	struct file *file = node->file;
-
-	if (file->unborn)
-		return;
-	file->gone = true;
-	if (!file->remains)
-		file_leave(file, file_newest_value(file));
-}
-
-/*
- * The txn zxid (0: one that nothing has shown yet) has replaced the file in its znode. True: it has
- * handles, and is gone for them; the node keeps their value.
- */
-static bool replaced(struct node *node, zxid_t zxid)
-{
-	struct file *file = node->file;
-	const struct value *newest = file_newest_value(file);
-
-	if (file->unborn || list_is_empty(&file->handles))
-		return false;
-	if (zxid && newest && newest->mzxid >= zxid)
-		return false; /* the new file is open already */
-	gone(node);
-	node->remains = file->remains ? value_hold(file->remains) : NULL;
-	return true;
-}
-
-static const struct file_ops file_ops = {is_unborn, view_stat, view_differs, gone, replaced};
 
 struct file *file_of(struct fs *fs, struct node *node)
 {
@@ -141,9 +70,8 @@ struct file *file_of(struct fs *fs, struct node *node)
 	list_append(&fs->files->all, &file->link);
 	node_hold(node);
 	node->file = file;
-	node->file_ops = &file_ops;
-	file->gone = node->is_former;
-	file_leave(file, node->remains);
+	file->gone = node->events.is_former;
+	file_leave(file, node->events.remains);
 	return file;
 }
 
@@ -152,31 +80,29 @@ void file_move(struct node *node, struct node *successor)
 	struct file *file = node->file;
 
 	ASSERT(!successor->file);
-	node_hold(successor);
 	successor->file = file;
 	successor->attrs = node->attrs;
-	successor->file_ops = &file_ops;
-	file->node = successor;
+	successor->open.is_unborn = node->open.is_unborn;
+	file->node = node_hold(successor);
 	node->file = NULL;
-	node->is_replaced = true;
-	node->successor = successor->nodeid;
-	node_drop(file->fs, node);
+	node->open.is_unborn = false;
+	node->open.is_replaced = true;
+	node->open.successor = successor->nodeid;
+	node_drop(file->fs->nodes, node);
 }
 
 void file_leave_dir(struct file *file)
 {
-	list_for_each (&file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
+	list_for_each_item (&file->handles, struct handle, handle) {
 		if (handle->origin == HANDLE_CREATES)
 			handle->origin = HANDLE_OPENED;
 	}
 	list_remove(&file->unborn_link);
 	free(file->shown);
 	file->shown = NULL;
-	node_drop(file->fs, file->dir);
+	node_drop(file->fs->nodes, file->dir);
 	file->dir = NULL;
-	file->unborn = false;
+	file->node->open.is_unborn = false;
 }
 
 static void unlist_failed(struct file *file)
@@ -190,7 +116,7 @@ static void unlist_failed(struct file *file)
 static void file_free(struct file *file)
 {
 	ASSERT(list_is_empty(&file->handles));
-	if (file->unborn)
+	if (file->node->open.is_unborn)
 		file_leave_dir(file);
 	unlist_failed(file);
 	list_remove(&file->blocked_link);
@@ -200,7 +126,7 @@ static void file_free(struct file *file)
 	value_keep_open(&file->paged, NULL, &file->fs->budget.open_size);
 	birth_release(&file->birth);
 	credentials_free(file->maker);
-	node_drop(file->fs, file->node);
+	node_drop(file->fs->nodes, file->node);
 	free(file);
 }
 
@@ -220,7 +146,7 @@ static void free_unneeded(struct file *file)
 {
 	if (file->use_count > 0 || !list_is_empty(&file->handles))
 		return;
-	ASSERT(!file->unborn && !file->committing);
+	ASSERT(!file->node->open.is_unborn && !file->committing);
 	if (file->error && file->node->attached)
 		keep_failed(file);
 	else
@@ -240,24 +166,6 @@ void file_drop(struct file *file)
 	free_unneeded(file);
 }
 
-void file_leave(struct file *file, struct value *remains)
-{
-	value_keep_open(&file->remains, remains, &file->fs->budget.open_size);
-}
-
-struct value *file_newest_value(const struct file *file)
-{
-	struct value *newest = file->paged;
-
-	list_for_each (&file->handles, at) {
-		struct value *base = list_item(at, struct handle, link)->content.base;
-
-		if (base && (!newest || base->mzxid > newest->mzxid))
-			newest = base;
-	}
-	return newest;
-}
-
 int file_take_error(struct file *file)
 {
 	int error = file->error;
@@ -273,9 +181,7 @@ bool file_is_written_by(const struct node *node, const struct viewer *caller)
 {
 	if (!node->file)
 		return false;
-	list_for_each (&node->file->handles, at) {
-		const struct handle *handle = list_item(at, struct handle, link);
-
+	list_for_each_item (&node->file->handles, const struct handle, handle) {
 		if (handle->writable && !handle->released &&
 		    (handle->viewer.thread == caller->thread ||
 		     opener_is_process_of(handle->opener, caller->thread)))
@@ -299,9 +205,11 @@ const struct zk_acls *file_acls(const struct fs *fs)
 static size_t size_max(const struct file *file)
 {
 	const struct fs *fs = file->fs;
-	const struct zk_acls *acls = file->unborn ? &file->birth.acls : &fs->files->acls;
-	size_t acl_size = bytes_size(acls->encoded) +
-			  (file->unborn && file->birth.attrs.has ? ATTRS_ENTRY_SIZE_MAX : 0);
+	const struct zk_acls *acls =
+		file->node->open.is_unborn ? &file->birth.acls : &fs->files->acls;
+	size_t acl_size =
+		bytes_size(acls->encoded) +
+		(file->node->open.is_unborn && file->birth.attrs.has ? ATTRS_ENTRY_SIZE_MAX : 0);
 	/* create2: header, path, data, ACL, flags. setData takes less. */
 	size_t overhead = 8 + (4 + strlen(file->node->path)) + 4 + (4 + acl_size) + 4;
 
@@ -312,7 +220,7 @@ static size_t size_max(const struct file *file)
 
 static struct node *unborn_at(const struct node *dir, const struct list *link)
 {
-	return link == &dir->unborn ? NULL : list_item(link, struct file, unborn_link)->node;
+	return link == &dir->open.unborn ? NULL : list_item(link, struct file, unborn_link)->node;
 }
 
 bool file_is_sequential(const struct node *node)
@@ -322,7 +230,7 @@ bool file_is_sequential(const struct node *node)
 
 struct node *file_unborn_first(const struct node *dir)
 {
-	return unborn_at(dir, dir->unborn.next);
+	return unborn_at(dir, dir->open.unborn.next);
 }
 
 struct node *file_unborn_next(const struct node *dir, const struct node *node)
@@ -332,7 +240,7 @@ struct node *file_unborn_next(const struct node *dir, const struct node *node)
 
 void file_born(struct file *file, zxid_t czxid)
 {
-	ASSERT(file->unborn);
+	ASSERT(file->node->open.is_unborn);
 	file->node->czxid = czxid;
 	/* The Stat of the directory has changed only now. */
 	inval_inode(file->fs, file->dir->nodeid);
@@ -341,24 +249,22 @@ void file_born(struct file *file, zxid_t czxid)
 
 void file_stillborn(struct file *file)
 {
-	ASSERT(file->unborn);
+	ASSERT(file->node->open.is_unborn);
 	file->gone = true;
 	inval_entry(file->fs, file->dir->nodeid, file->shown);
 	file_leave_dir(file);
-	node_detach(file->fs, file->node);
+	node_detach(file->fs->nodes, file->node);
 }
 
 void handle_give_up_creation(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	if (!file->unborn)
+	if (!file->node->open.is_unborn)
 		return;
 	handle->origin = HANDLE_OPENED;
-	list_for_each (&file->handles, at) {
-		const struct handle *other = list_item(at, struct handle, link);
-
-		if (handle_is_uncommitted(other) || handle_is_committing(other))
+	list_for_each_item (&file->handles, const struct handle, other) {
+		if (handle_has_draft(other))
 			return;
 	}
 	file_stillborn(file);
@@ -371,13 +277,11 @@ void file_locked_by_name(struct fs *fs, const struct node *made, const struct vi
 
 	if (!suffix || strcmp(suffix, ".lock") != 0)
 		return;
-	znode_end_recent(fs);
-	node = node_of_path(fs, bytes_of(made->path, (size_t)(suffix - made->path)));
+	znode_end_recent(fs->cache);
+	node = node_of_path(fs->nodes, bytes_of(made->path, (size_t)(suffix - made->path)));
 	if (!node || !node->file)
 		return;
-	list_for_each (&node->file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
+	list_for_each_item (&node->file->handles, struct handle, handle) {
 		if (handle->writable && handle->content.was_read &&
 		    (handle->opener == 0 || opener_is_ancestor(handle->opener, caller->thread)))
 			content_doubt(&handle->content);
@@ -444,8 +348,8 @@ static void handle_free(struct handle *handle)
 	list_remove(&handle->released_link);
 	list_remove(&handle->link);
 	if (handle->runs) {
-		handle->runs->running_count--;
-		node_drop(file->fs, handle->runs);
+		handle->runs->open.running_count--;
+		node_drop(file->fs->nodes, handle->runs);
 	}
 	content_release(&handle->content);
 	commit_release(&handle->commit);
@@ -456,25 +360,11 @@ static void handle_free(struct handle *handle)
 
 bool handle_is_alone(const struct handle *handle)
 {
-	list_for_each (&handle->file->handles, at) {
-		const struct handle *other = list_item(at, struct handle, link);
-
+	list_for_each_item (&handle->file->handles, const struct handle, other) {
 		if (other != handle && !other->released)
 			return false;
 	}
-	return !handle->file->node->is_replaced;
-}
-
-bool handle_is_uncommitted(const struct handle *handle)
-{
-	/* The handle that creates a file may be read-only: open(2) allows that. */
-	return handle->origin == HANDLE_CREATES || handle->duty.has_due ||
-	       !content_is_clean(&handle->content);
-}
-
-bool handle_is_committing(const struct handle *handle)
-{
-	return handle->commit.state != COMMIT_IDLE;
+	return !handle->file->node->open.is_replaced;
 }
 
 /* After a restore, no zxid tells which values are later ones. */
@@ -525,8 +415,7 @@ static void free_unneeded_handle(struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	if (!handle->released || handle->use_count > 0 || handle_is_committing(handle) ||
-	    handle_is_uncommitted(handle))
+	if (!handle->released || handle->use_count > 0 || handle_has_draft(handle))
 		return;
 	if (handle->tether)
 		tether_cut(handle->tether, file->node);
@@ -534,9 +423,10 @@ static void free_unneeded_handle(struct handle *handle)
 	free_unneeded(file);
 }
 
-void handle_hold(struct handle *handle)
+struct handle *handle_hold(struct handle *handle)
 {
 	handle->use_count++;
+	return handle;
 }
 
 void handle_drop(struct handle *handle)
@@ -544,4 +434,29 @@ void handle_drop(struct handle *handle)
 	ASSERT(handle->use_count > 0);
 	handle->use_count--;
 	free_unneeded_handle(handle);
+}
+
+void files_free(struct files *files)
+{
+	if (!files)
+		return;
+	for (struct list *at; (at = list_first(&files->all));) {
+		struct file *file = list_item(at, struct file, link);
+
+		for (struct list *link; (link = list_first(&file->handles));) {
+			handle_rescue(list_item(link, struct handle, link), RESCUE_LOST);
+			handle_free(list_item(link, struct handle, link));
+		}
+		file_free(file);
+	}
+	tether_free_all(files->fs);
+	holders_release(&files->holders);
+	heap_release(&files->idle);
+	path_map_clear(&files->with_ttl);
+	path_map_clear(&files->access);
+	buf_release(&files->acl_memory);
+	rescue_free(files->rescue);
+	files->fs->files = NULL;
+	timer_free(files->outage_timer);
+	uv_close((uv_handle_t *)&files->timer, loop_free_data);
 }

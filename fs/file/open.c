@@ -10,16 +10,16 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "fs/base/reply.h"
 #include "fs/core/inval.h"
+#include "fs/events/change.h"
 #include "fs/events/inject.h"
 #include "fs/file/access.h"
 #include "fs/file/admit.h"
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
-#include "fs/file/owner.h"
 #include "fs/file/settle.h"
-#include "fs/file/ttl.h"
 #include "fs/host/call.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -35,12 +35,12 @@ struct opening *opening_new(struct request *request, struct node *node,
 	struct opening *opening = mem_zalloc(sizeof(*opening));
 	struct fs *fs = request->fs;
 
-	request_hold(request);
 	opening->fs = fs;
-	opening->request = request;
+	opening->request = request_hold(request);
 	opening->thread = fuse_req_ctx(request->fuse)->pid;
-	opening->retry = retry_at(&fs->retries, opening->thread, node, loop_now_ms(fs->loop));
-	retry_end(&fs->retries, opening->thread);
+	opening->retry =
+		retry_at(&fs->requests.retries, opening->thread, node, loop_now_ms(fs->loop));
+	retry_end(&fs->requests.retries, opening->thread);
 	opening->node = node;
 	opening->ino = node ? node->ino : 0;
 	if (node)
@@ -56,14 +56,12 @@ void opening_free(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 
-	if (opening->node)
-		node_drop(fs, opening->node);
+	node_drop(fs->nodes, opening->node);
 	if (opening->runs) {
-		opening->runs->running_count--;
-		node_drop(fs, opening->runs);
+		opening->runs->open.running_count--;
+		node_drop(fs->nodes, opening->runs);
 	}
-	if (opening->dir)
-		node_drop(fs, opening->dir);
+	node_drop(fs->nodes, opening->dir);
 	value_drop(opening->value);
 	birth_release(&opening->birth);
 	credentials_free(opening->credentials);
@@ -94,7 +92,7 @@ bool opening_is_writing(const struct opening *opening)
 
 static bool needs_owner(const struct opening *opening)
 {
-	return (opening->node->is_claimed || opening->mode.ephemeral) &&
+	return (opening->node->names.is_claimed || opening->mode.ephemeral) &&
 	       opening_is_writing(opening);
 }
 
@@ -105,23 +103,25 @@ static void check_writer(struct fs *fs, pid_t thread, pid_t process)
 {
 	const char *advice = "see CONTAINERS in zkfsd-operations(7)";
 
-	if (fs->callers_fault)
+	if (fs->files->callers_fault)
 		return;
 	if (thread == 0) {
-		fs->callers_fault = "hidden: a writer is outside of the mount's pid namespace";
+		fs->files->callers_fault =
+			"hidden: a writer is outside of the mount's pid namespace";
 	} else if (process == 0) {
-		fs->callers_fault = "hidden: /proc does not show a writer";
+		fs->files->callers_fault = "hidden: /proc does not show a writer";
 	} else if (fs->files->holders.lacks_inodes) {
-		fs->callers_fault =
+		fs->files->callers_fault =
 			"hidden: Linux before 5.14 does not show which files a writer has open";
 		advice = "an empty file is committed just after its close; see WRITING in "
 			 "zkfs-semantics(7)";
 	} else if (!fs->files->holders.can_tell) {
-		fs->callers_fault = "hidden: /proc does not show which files a writer has open";
+		fs->files->callers_fault =
+			"hidden: /proc does not show which files a writer has open";
 	} else {
 		return;
 	}
-	log_warn("mount", "callers are %s; %s", fs->callers_fault, advice);
+	log_warn("mount", "callers are %s; %s", fs->files->callers_fault, advice);
 }
 
 /* Reading the status of a thread would add half to the time of a cached open. */
@@ -165,17 +165,15 @@ static void supersede(const struct opening *opening, struct handle *handle)
 {
 	struct file *file = handle->file;
 
-	list_for_each (&file->handles, at) {
-		struct handle *other = list_item(at, struct handle, link);
-
+	list_for_each_item (&file->handles, struct handle, other) {
 		if (other != handle && handle_is_unfinished(other))
 			handle_react(other, ON_REPLACED, facts_of_caller(other, opening->thread),
 				     NULL, NULL);
 	}
-	if (!handle->is_sequential || !file->unborn)
+	if (!handle->is_sequential || !file->node->open.is_unborn)
 		return;
 	/* Each open of a sequential name has a file of its own, and each thread its own job. */
-	list_for_each (&file->dir->unborn, at) {
+	list_for_each (&file->dir->open.unborn, at) {
 		struct file *earlier = list_item(at, struct file, unborn_link);
 		struct handle *other = list_item(earlier->handles.next, struct handle, link);
 
@@ -206,20 +204,22 @@ void opening_answer(struct opening *opening, int flags)
 		.flags = flags,
 	};
 	/* fs/lock/scope.h must tell the descriptors of a locked file apart. */
-	if (opening_is_writing(opening) || opening->origin == HANDLE_CREATES || opening->fs->scopes)
+	if (opening_is_writing(opening) || opening->origin == HANDLE_CREATES ||
+	    opening->fs->locks.scopes)
 		handle->held.last_pid = holder_last_pid(&opening->fs->files->holders);
 	if (opening->value && content_is_clean(&handle->content))
 		content_take(&handle->content, opening->value);
 	(void)fence_edit(handle, opening->request); /* after a loss, its writes and commit fail */
 	handle_changed(handle);
 	/* The next fstat(2) has to tell the size of this version. */
-	if (handle->content.base && handle->content.base->mzxid != opening->node->cached_mzxid) {
+	if (handle->content.base &&
+	    handle->content.base->mzxid != opening->node->shown.cached_mzxid) {
 		if (handle_is_alone(handle))
 			inval_size(opening->fs, opening->node->nodeid,
 				   value_data(handle->content.base));
 		inval_inode(opening->fs, opening->node->nodeid);
 	}
-	opening->node->cached_until_ms = 0; /* a read or a write outdates the kernel's times */
+	inval_note_lifetime(opening->node, 0); /* a read or a write outdates the kernel's times */
 	if (opening->is_confirmed)
 		handle->name = HANDLE_ALIASED;
 	else if (opening->dir && opening->dir->kind == NODE_MODE)
@@ -241,28 +241,78 @@ void opening_answer(struct opening *opening, int flags)
 	opening_free(opening);
 }
 
-/* ---- opening ---- */
+/* ---- the owner of an ephemeral ---- */
 
-/* Create the file after all, if the node that a create has found turns out to be gone. */
-static bool creates_after_all(struct opening *opening, int error)
+struct confirming {
+	const struct node *node;
+	struct join *join;
+};
+
+/* A check that fails has gone through the quorum as well. */
+static void on_quorum(struct request *request, const struct zk_reply *reply, void *join)
 {
-	if (!opening->dir || (error != ENOENT && error != ESTALE))
-		return false;
-	node_detach(opening->fs, opening->node);
-	node_drop(opening->fs, opening->node);
-	opening->node = NULL;
-	opening_set_value(opening, NULL);
-	opening->is_confirmed = false;
-	open_missing(opening);
-	return true;
+	int32_t code;
+	size_t at;
+	int error = reply_multi_errno(reply, &code, &at);
+
+	join_done(join, error == ENOENT || error == EACCES ? 0 : error);
 }
+
+static void on_owner_stat(struct request *request, const struct zk_reply *reply, void *data)
+{
+	struct confirming confirming = *(struct confirming *)data;
+	session_id_t session_id = zk_client_session_id(client_session(request->fs->client));
+	int error = reply_errno(reply);
+	struct zk_stat stat;
+
+	free(data);
+	if (!error && !reply_stat(reply, &stat))
+		error = EIO;
+	if (error == ENOENT || (!error && stat.ephemeral_owner != session_id)) {
+		znode_forget(fs_cache(request->fs), bytes_of_text(confirming.node->path),
+			     ZNODE_STAT | ZNODE_DATA);
+		error = ESTALE;
+	}
+	join_done(confirming.join, error);
+}
+
+/*
+ * Ask the ensemble whether this session owns the ephemeral of a node, which the caller holds. then
+ * gets 0, ESTALE if the znode is gone or belongs to another session, or the errno of a failure.
+ *
+ * Scripts take the success of `echo >.ephemeral/leader` as proof that they lead, and shells report
+ * only the errors of open(2). Neither the cache nor one server's tree is such a proof, so the Stat
+ * is read after a transaction that changes nothing: only a quorum can commit that.
+ */
+static void owner_confirm(struct request *request, const struct node *node, file_then_fn then,
+			  void *data)
+{
+	const struct confirming confirming = {node, join_begin(then, data)};
+	struct bytes path = bytes_of_text(node->path);
+	struct zk_request check, exists;
+
+	zk_request_multi_begin(&check);
+	zk_request_multi_check(&check, path, -1);
+	zk_request_multi_end(&check);
+	check.intent = ZK_INTENT_AGAIN;
+	check.session_bound = true;
+	request_submit(request, &check, on_quorum, join_wait(confirming.join));
+
+	zk_request_exists(&exists, path, false);
+	exists.session_bound = true;
+	join_wait(confirming.join);
+	request_submit(request, &exists, on_owner_stat, mem_dup(&confirming, sizeof(confirming)));
+	join_end(confirming.join);
+}
+
+/* ---- opening ---- */
 
 /* The kernel looks the name up anew, and creates the file if it is to (fs/inode/retry.h). */
 void opening_ask_for_retry(struct opening *opening)
 {
 	struct fs *fs = opening->fs;
 
-	retry_begin(&fs->retries, opening->thread, RETRY_OF_OPEN, opening->node,
+	retry_begin(&fs->requests.retries, opening->thread, RETRY_OF_OPEN, opening->node,
 		    loop_now_ms(fs->loop));
 	opening_refuse(opening, ESTALE);
 }
@@ -277,7 +327,7 @@ static bool may_reach(const struct opening *opening)
 		const struct node *dir;
 
 		path = zk_path_parent(path);
-		dir = node_of_path(fs, path);
+		dir = node_of_path(fs->nodes, path);
 		if (!dir || !credentials_permit(opening->credentials, &dir->attrs, ATTRS_DIR, X_OK))
 			return false;
 	}
@@ -290,11 +340,11 @@ static void open_as_removed(struct opening *opening)
 	struct fs *fs = opening->fs;
 	struct node *removed = opening->node;
 
-	opening->node = node_new_detached(fs, NODE_FILE, bytes_of_text(removed->path));
-	node_hold(opening->node);
+	opening->node =
+		node_hold(node_new_detached(fs->nodes, NODE_FILE, bytes_of_text(removed->path)));
 	file_of(fs, opening->node)->gone = true;
-	removed->is_replaced = true;
-	node_drop(fs, removed);
+	removed->open.is_replaced = true;
+	node_drop(fs->nodes, removed);
 	opening_set_value(opening, value_new(bytes_of("", 0), &opening->node->stat));
 	opening_answer(opening, opening->flags);
 }
@@ -344,19 +394,18 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	}
 	if (!opening->credentials)
 		opening->credentials = credentials_new(opening->request);
-	if (code == ZK_OK && (znode_is_shown_as_dir(opening->fs, znode) || node_shows_link(znode) ||
-			      !may_reach(opening)))
+	if (code == ZK_OK && (znode_is_shown_as_dir(opening->fs->cache, znode) ||
+			      znode_shows_link(znode) || !may_reach(opening)))
 		error = ESTALE;
 	if (error) {
 		opening_refuse(opening, error);
 		return;
 	}
-	opening->node = node_of_znode(opening->fs, znode);
-	node_hold(opening->node);
+	opening->node = node_hold(node_of_znode(opening->fs, znode));
 	/* The kernel has opened the old inode, and asks that for the attributes. */
 	node_take_stat(replaced, znode);
-	replaced->is_replaced = true;
-	node_drop(opening->fs, replaced);
+	replaced->open.is_replaced = true;
+	node_drop(opening->fs->nodes, replaced);
 	opening_set_value(opening, NULL);
 	open_existing(opening);
 }
@@ -375,7 +424,7 @@ static void on_replacement_read(void *data, int32_t code, int error, struct znod
 static bool opens_remains(struct opening *opening)
 {
 	const struct node *node = opening->node;
-	struct value *remains = node->file ? node->file->remains : node->remains;
+	struct value *remains = node->file ? node->file->remains : node->events.remains;
 
 	if (opening->retry != RETRY_FOUND || opening_is_writing(opening) || !remains)
 		return false;
@@ -402,34 +451,19 @@ static void open_gone(struct opening *opening)
 			  on_replacement_read, opening);
 }
 
-static void on_renewed(void *data, int error, struct value *value)
-{
-	struct opening *opening = data;
-
-	opening_set_value(opening, value);
-	opening->is_confirmed = !error;
-	if (!error)
-		opening_answer(opening, opening->flags);
-	else if (!creates_after_all(opening, error))
-		opening_refuse(opening, error);
-}
-
 static void on_opened(void *data, int error)
 {
 	struct opening *opening = data;
 	/* An OPEN does not show O_CREAT, so only the kernel's retry may end with ENOENT. */
-	bool is_gone = !opening->dir && (error == ESTALE || error == ENOENT);
+	bool is_gone = error == ESTALE || error == ENOENT;
 
-	if (!error && opening->mode.ttl_ms)
-		ttl_renew(opening->request, opening->node, opening->mode.ttl_ms, on_renewed,
-			  opening);
-	else if (!error)
+	if (!error)
 		opening_answer(opening, opening->flags);
 	else if (is_gone && opening->node->kind == NODE_FILE)
 		open_gone(opening);
 	else if (is_gone && opening->retry < RETRY_OF_OPEN)
 		opening_ask_for_retry(opening);
-	else if (!creates_after_all(opening, error))
+	else
 		opening_refuse(opening, error);
 }
 
@@ -445,7 +479,7 @@ static int check_identity(const struct opening *opening, const struct znode *zno
 		return 0;
 	if (node->kind == NODE_DATA)
 		return is_null ? ENOENT : 0;
-	if (node->is_former || (node->czxid && node->czxid != znode->stat.czxid))
+	if (node->events.is_former || (node->czxid && node->czxid != znode->stat.czxid))
 		return ESTALE;
 	return is_null ? ESTALE : 0;
 }
@@ -488,22 +522,21 @@ static void on_settled(void *data, int error)
 
 	(void)error; /* the file keeps it, and fsync reports it */
 	if (!node->attached || (node->file && node->file->gone)) {
-		on_opened(opening, ESTALE);
+		opening->then(opening, ESTALE);
 		return;
 	}
 	/* Whichever handle is committed first creates the file, with its whole value. */
-	if (node->file && node->file->unborn && (opening->flags & O_TRUNC)) {
+	if (node->open.is_unborn && (opening->flags & O_TRUNC)) {
 		opening->origin = HANDLE_CREATES;
 		opening_answer(opening, opening->flags);
 		return;
 	}
 	if (needs_value)
 		ahead_open(opening->fs, node);
-	opening->join = join_begin(on_opened, opening);
+	opening->join = join_begin(opening->then, opening);
 	if (opening_is_writing(opening) &&
 	    !access_is_known(opening->fs, path, ZK_PERM_WRITE, loop_now_ms(opening->fs->loop))) {
-		join_wait(opening->join);
-		access_ask(opening->fs, path, ZK_PERM_WRITE, join_done, opening->join);
+		access_ask(opening->fs, path, ZK_PERM_WRITE, join_done, join_wait(opening->join));
 		admit_prepare(opening->fs, path);
 	}
 	join_wait(opening->join);
@@ -528,7 +561,7 @@ static void open_without_writing(struct opening *opening)
 
 	if (draft && !opening_is_writing(opening))
 		opening_set_value(opening, view_value(draft));
-	if (opening->node->attached && (draft || file->unborn))
+	if (opening->node->attached && (draft || file->node->open.is_unborn))
 		opening_answer(opening, opening->flags);
 	else
 		on_settled(opening, 0);
@@ -550,7 +583,7 @@ static void on_owner(void *data, int error)
 
 	opening->is_confirmed = !error;
 	if (error)
-		on_opened(opening, error);
+		opening->then(opening, error);
 	else
 		open_existing(opening);
 }
@@ -587,18 +620,18 @@ void file_open(struct request *request, struct node *node, struct fuse_file_info
 {
 	struct opening *opening;
 
-	if (node->is_misplaced) {
+	if (node->names.is_misplaced) {
 		request_reply_error(request, ESTALE);
 		return;
 	}
 	opening = opening_new(request, node, fi);
+	opening->then = on_opened;
 	if (!(fi->flags & OPEN_TO_RUN)) {
 		open_existing(opening);
 		return;
 	}
-	opening->runs = node;
-	node_hold(node);
-	node->running_count++;
+	opening->runs = node_hold(node);
+	node->open.running_count++;
 	/* While the notifier has the file open for writing, execve(2) would fail with ETXTBSY. */
 	inject_when_done(request->fs, node, open_to_run, opening);
 }

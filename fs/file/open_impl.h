@@ -11,6 +11,7 @@ struct opening {
 	struct request *request; /* held */
 	struct node *node;       /* held; NULL while it is being created */
 	struct node *runs;       /* held: the inode that execve(2) opens; or NULL */
+	file_then_fn then;       /* of open_existing; its data is the opening */
 	struct join *join;
 	struct value *value;
 	struct zk_stat stat; /* of the version that is opened; zeros if there is none */
@@ -46,10 +47,7 @@ bool opening_is_writing(const struct opening *opening);
 void opening_refuse(struct opening *opening, int error);
 void opening_answer(struct opening *opening, int flags);
 void opening_ask_for_retry(struct opening *opening);
+/* Unless the file opens without the server, this leaves the answer to opening->then. */
 void open_existing(struct opening *opening);
-
-/* ---- create.c ---- */
-
-void open_missing(struct opening *opening);
 
 #endif

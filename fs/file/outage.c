@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "fs/file/commit_impl.h"
-#include "fs/file/fence.h"
 #include "src/base/mem.h"
 
 enum { PATIENCE_STEP_MS = 500 };
@@ -16,14 +15,12 @@ static void for_each_handle(struct files *files, bool (*selects)(const struct ha
 	size_t count = 0;
 
 	list_for_each (&files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->handles, link) {
-			struct handle *handle = list_item(link, struct handle, link);
-
+		list_for_each_item (&list_item(at, struct file, link)->handles, struct handle,
+				    handle) {
 			if (!selects(handle))
 				continue;
 			handles = mem_realloc(handles, (count + 1) * sizeof(struct handle *));
-			handles[count++] = handle;
-			handle_hold(handle);
+			handles[count++] = handle_hold(handle);
 		}
 	}
 	for (size_t i = 0; i < count; i++) {
@@ -46,7 +43,7 @@ static bool is_overdue(const struct handle *handle)
 
 static bool is_locked(const struct handle *handle)
 {
-	return handle->lock_count > 0 || fence_covers(handle);
+	return handle->lock_count > 0 || handle_is_fenced(handle);
 }
 
 static void on_step(uv_timer_t *timer)
@@ -107,10 +104,8 @@ static bool retries_in_vain(const struct handle *handle)
 
 void outage_expire(struct fs *fs)
 {
-	list_for_each (&fs->files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->handles, link) {
-			struct handle *handle = list_item(link, struct handle, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
+		list_for_each_item (&file->handles, struct handle, handle) {
 			if (!handle->lost && !handle_is_committing(handle))
 				commit_note_contact(handle);
 			handle->survives = can_survive(handle);

@@ -78,7 +78,7 @@ bool file_read_pages(struct request *request, struct handle *handle, size_t size
 	if (!handle->content.base || !content_is_clean(&handle->content) ||
 	    view_draft(file, &request->caller))
 		return false;
-	if (!file->node->attached || file->gone || handle->runs || !request->fs->session_live) {
+	if (!file->node->attached || file->gone || handle->runs || !request->fs->session.is_live) {
 		answer(&paging);
 		return true;
 	}

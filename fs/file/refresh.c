@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/core/znode_live.h"
 #include "fs/file/commit.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -12,7 +11,7 @@ bool refresh_is_possible(const struct handle *handle)
 {
 	const struct file *file = handle->file;
 
-	return !file->unborn && !file->gone && !file->unlinked;
+	return !file->node->open.is_unborn && !file->gone && !file->unlinked;
 }
 
 int refresh_take_found(struct handle *handle, size_t offset, int32_t code, int error,
@@ -81,7 +80,7 @@ void file_refresh(struct handle *handle, file_then_fn then, void *data)
 	    (!needs_value_now(handle) && !has_truncation(handle->file))) {
 		content_doubt(&handle->content);
 		then(data, 0);
-	} else if (znode && (znode->known & ZNODE_DATA) && znode_is_fresh(fs, znode)) {
+	} else if (znode && (znode->known & ZNODE_DATA) && znode_is_fresh(fs_cache(fs), znode)) {
 		/* The end of a lock's contender outdates the Stat, but not the value. */
 		on_refreshed(mem_dup(&refreshing, sizeof(refreshing)), ZK_OK, 0, znode);
 	} else {

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "fs/base/each.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
@@ -139,11 +140,8 @@ static void save_all(uv_work_t *work)
 	struct rescue *rescue = work->data;
 
 	make_directories(rescue->top);
-	list_for_each (&rescue->saving, at) {
-		struct rescued *draft = list_item(at, struct rescued, link);
-
+	list_for_each_item (&rescue->saving, struct rescued, draft)
 		draft->error = save(draft);
-	}
 }
 
 /* ---- the loop ---- */

@@ -4,54 +4,7 @@
 
 #include "fs/file/commit.h"
 #include "fs/file/tether.h"
-#include "src/base/assert.h"
 #include "src/base/mem.h"
-
-/* ---- waiting for several things ---- */
-
-struct join {
-	unsigned pending;
-	int error;
-	file_then_fn then;
-	void *data;
-};
-
-struct join *join_begin(file_then_fn then, void *data)
-{
-	struct join *join = mem_alloc(sizeof(*join));
-
-	*join = (struct join){.pending = 1, .then = then, .data = data};
-	return join;
-}
-
-void join_wait(struct join *join)
-{
-	join->pending++;
-}
-
-/* If GCC inlines this, it ignores the count and warns of a use after free. */
-__attribute__((noinline)) void join_done(void *data, int error)
-{
-	struct join *join = data;
-	struct join done;
-
-	ASSERT(join->pending > 0);
-	if (!join->error)
-		join->error = error;
-	if (--join->pending > 0)
-		return;
-	done = *join;
-	free(join);
-	if (done.then)
-		done.then(done.data, done.error);
-}
-
-void join_end(struct join *join)
-{
-	join_done(join, 0);
-}
-
-/* ---- settling ---- */
 
 /* The handles with a draft, held; NULL and 0 if there is none. */
 static struct handle **collect(struct file *file, size_t *ret_count)
@@ -59,14 +12,11 @@ static struct handle **collect(struct file *file, size_t *ret_count)
 	struct handle **handles = NULL;
 	size_t count = 0;
 
-	list_for_each (&file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
-
-		if (!handle_is_uncommitted(handle) && !handle_is_committing(handle))
+	list_for_each_item (&file->handles, struct handle, handle) {
+		if (!handle_has_draft(handle))
 			continue;
 		handles = mem_realloc(handles, (count + 1) * sizeof(*handles));
-		handles[count++] = handle;
-		handle_hold(handle);
+		handles[count++] = handle_hold(handle);
 	}
 	*ret_count = count;
 	return handles;
@@ -78,19 +28,11 @@ void file_react(struct file *file, enum policy_event event, pid_t thread, file_t
 {
 	size_t count;
 	struct handle **handles = collect(file, &count);
-	struct join *join;
+	struct join *join = join_begin(then, data);
 
-	if (count == 0) {
-		if (then)
-			then(data, 0);
-		return;
-	}
-	join = join_begin(then, data);
-	for (size_t i = 0; i < count; i++) {
-		join_wait(join);
+	for (size_t i = 0; i < count; i++)
 		handle_react(handles[i], event, facts_of_caller(handles[i], thread), join_done,
-			     join);
-	}
+			     join_wait(join));
 	for (size_t i = 0; i < count; i++)
 		handle_drop(handles[i]);
 	free(handles);
@@ -114,10 +56,8 @@ void file_after_commit(struct node *node, file_then_fn then, void *data)
 {
 	struct join *join = join_begin(then, data);
 
-	if (node->file && node->file->committing) {
-		join_wait(join);
-		handle_await(node->file->committing, join_anyway, join);
-	}
+	if (node->file && node->file->committing)
+		handle_await(node->file->committing, join_anyway, join_wait(join));
 	join_end(join);
 }
 
@@ -128,10 +68,8 @@ void file_after_released(struct fs *fs, file_then_fn then, void *data)
 	list_for_each (&fs->files->released, at) {
 		struct handle *handle = list_item(at, struct handle, released_link);
 
-		if (!handle_is_committing(handle))
-			continue;
-		join_wait(join);
-		handle_commit(handle, join_anyway, join);
+		if (handle_is_committing(handle))
+			handle_commit(handle, join_anyway, join_wait(join));
 	}
 	tether_await_all(fs, join);
 	join_end(join);
@@ -141,10 +79,9 @@ void file_settle_dir(struct node *dir, file_then_fn then, void *data)
 {
 	struct join *join = join_begin(then, data);
 
-	list_for_each_safe (&dir->unborn, at) {
-		join_wait(join);
-		file_settle(list_item(at, struct file, unborn_link)->node, join_done, join);
-	}
+	list_for_each_safe (&dir->open.unborn, at)
+		file_settle(list_item(at, struct file, unborn_link)->node, join_done,
+			    join_wait(join));
 	join_end(join);
 }
 
@@ -153,29 +90,13 @@ bool file_settle_touched(struct node *node, const struct viewer *caller, file_th
 {
 	struct handle *draft = node->file ? view_draft(node->file, caller) : NULL;
 
-	if (!draft && !node_is_unborn(node))
+	if (!draft && !node->open.is_unborn)
 		return false;
 	if (draft)
 		handle_react(draft, ON_TOUCH, facts_of_caller(draft, caller->thread), then, data);
 	else
 		then(data, 0);
 	return true;
-}
-
-/* Hold all files: an error that is kept may push another file out of the list. */
-static struct file **collect_files(struct files *files, size_t *ret_count)
-{
-	struct file **all = NULL;
-	size_t count = 0;
-
-	list_for_each (&files->all, at) {
-		all = mem_realloc(all, (count + 1) * sizeof(struct file *));
-		all[count++] = list_item(at, struct file, link);
-	}
-	for (size_t i = 0; i < count; i++)
-		file_hold(all[i]);
-	*ret_count = count;
-	return all;
 }
 
 static void commit_finished(struct file *file, bool is_unmounted, struct join *join)
@@ -199,9 +120,15 @@ static void commit_finished(struct file *file, bool is_unmounted, struct join *j
 void file_commit_finished(struct fs *fs, bool is_unmounted, file_then_fn then, void *data)
 {
 	struct join *join = join_begin(then, data);
-	size_t count;
-	struct file **all = collect_files(fs->files, &count);
+	struct file **all = NULL;
+	size_t count = 0;
 
+	/* Hold all files: an error that is kept may push another file out of the list. */
+	list_for_each_item (&fs->files->all, struct file, file) {
+		all = mem_realloc(all, (count + 1) * sizeof(struct file *));
+		all[count++] = file;
+		file_hold(file);
+	}
 	for (size_t i = 0; i < count; i++)
 		commit_finished(all[i], is_unmounted, join);
 	for (size_t i = 0; i < count; i++)
@@ -212,18 +139,16 @@ void file_commit_finished(struct fs *fs, bool is_unmounted, file_then_fn then, v
 
 void file_discard_unfinished(struct fs *fs)
 {
-	list_for_each (&fs->files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->handles, link)
+	list_for_each_item (&fs->files->all, struct file, file) {
+		list_for_each (&file->handles, link)
 			handle_discard_unfinished(list_item(link, struct handle, link));
 	}
 }
 
 void file_require_fsync(struct fs *fs, pid_t ancestor)
 {
-	list_for_each (&fs->files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->handles, link) {
-			struct handle *handle = list_item(link, struct handle, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
+		list_for_each_item (&file->handles, struct handle, handle) {
 			if (handle_is_unfinished(handle) &&
 			    (ancestor == 0 ||
 			     opener_is_ancestor(ancestor,
@@ -245,7 +170,7 @@ void file_unlinked(struct node *node)
 	file->unlinked = true;
 	file->error = 0;
 	/* If its create is under way, that decides (commit_send.c). */
-	if (file->unborn && !file->committing)
+	if (file->node->open.is_unborn && !file->committing)
 		file_leave_dir(file);
 	file_leave(file, file_newest_value(file));
 	/* The file is unlinked, so this sends nothing. */
@@ -257,8 +182,7 @@ void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
 {
 	if (!node || !node->file)
 		return;
-	list_for_each (&node->file->handles, at) {
-		struct handle *handle = list_item(at, struct handle, link);
+	list_for_each_item (&node->file->handles, struct handle, handle) {
 		const struct value *base = handle->content.base;
 
 		if (base && (base->mzxid == copied->mzxid || handle->moved_mzxid == copied->mzxid))

@@ -1,10 +1,11 @@
 #include "fs/file/sync.h"
 
+#include "fs/base/path_map.h"
 #include "fs/base/reply.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
-#include "fs/file/access.h"
-#include "fs/file/file.h"
+#include "fs/events/compare.h"
+#include "fs/file/handle.h"
 #include "fs/file/temporary.h"
 #include "fs/request/pause.h"
 #include "src/zk/code.h"
@@ -12,16 +13,23 @@
 
 void sync_forget_acls(struct fs *fs)
 {
-	access_forget_all(fs);
-	znode_check_again(fs);
+	path_map_clear(&fs->files->access);
+	znode_check_again(fs->cache);
 	inval_all_inodes(fs);
+}
+
+/* Whether the server of this connection does not confirm a sync. */
+static bool syncs_by_txn(const struct fs *fs)
+{
+	return fs->session.is_live &&
+	       fs->files->unconfirmed_connection == fs->session.connection_count;
 }
 
 /* A sync need not wait for longer than the kernel may cache a name. */
 static bool may_pause(const struct request *request)
 {
 	const struct fs *fs = request->fs;
-	msec_t lifetime_ms = zk_client_timeout_ms(client_session(fs->client)) / 3;
+	msec_t lifetime_ms = zk_client_timeout_ms(client_session(fs->client)) / SILENCE_SHARE;
 
 	return !request->answered && loop_now_ms(fs->loop) - request->begun_ms < lifetime_ms;
 }
@@ -42,7 +50,7 @@ static void await_types(struct request *request, struct node *root)
 /* After a reconnection, the comparison finds the changes that no event has reported. */
 static void await_comparison(struct request *request, struct node *root)
 {
-	if (change_is_comparing(request->fs) && may_pause(request)) {
+	if (!compare_is_complete(request->fs->events.compare) && may_pause(request)) {
 		pause_request(request, root, await_comparison);
 		return;
 	}
@@ -52,7 +60,7 @@ static void await_comparison(struct request *request, struct node *root)
 
 static void on_caught_up(struct request *request, const struct zk_reply *reply, void *data)
 {
-	await_comparison(request, node_find(request->fs, FUSE_ROOT_ID));
+	await_comparison(request, node_find(request->fs->nodes, FUSE_ROOT_ID));
 }
 
 /*
@@ -65,7 +73,7 @@ static void finish(struct request *request, int error)
 
 	if (error) {
 		request_reply_error(request, error);
-	} else if (request->fs->znodes.arming_count > 0) {
+	} else if (request->fs->cache->arming_count > 0) {
 		zk_request_exists(&last, bytes_of_text(request->fs->root_path), false);
 		request_submit(request, &last, on_caught_up, NULL);
 	} else {
@@ -103,8 +111,9 @@ static void on_synced(struct request *request, const struct zk_reply *reply, voi
 		return;
 	}
 	zk_path_record_read(&body, &record);
-	request->fs->syncs_by_txn = !zk_recall_offer_read(&body);
-	if (request->fs->syncs_by_txn)
+	if (!zk_recall_offer_read(&body))
+		request->fs->files->unconfirmed_connection = request->fs->session.connection_count;
+	if (syncs_by_txn(request->fs))
 		send_check(request);
 	else
 		finish(request, 0);
@@ -115,7 +124,7 @@ static void begin(void *data, int error)
 	struct request *request = data;
 	struct zk_request sync;
 
-	if (request->fs->syncs_by_txn) {
+	if (syncs_by_txn(request->fs)) {
 		send_check(request);
 	} else {
 		zk_request_sync(&sync, bytes_of_text(ZK_RECALL_PATH));
@@ -130,6 +139,5 @@ void sync_dir(struct request *request, struct node *dir)
 		request_reply_error(request, 0);
 		return;
 	}
-	request_hold(request);
-	file_before_sync(request->fs, begin, request);
+	file_before_sync(request->fs, begin, request_hold(request));
 }

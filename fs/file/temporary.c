@@ -1,13 +1,14 @@
 #include "fs/file/temporary.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/join.h"
 #include "fs/core/inval.h"
 #include "fs/file/due.h"
-#include "fs/file/settle.h"
+#include "fs/file/handle.h"
 #include "fs/modes/attr_store.h"
+#include "fs/request/timer.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -17,18 +18,16 @@ struct temporary {
 	struct node *node; /* held */
 	uv_timer_t timer;
 	bool is_paused;
-	struct attrs storing; /* what is under way */
-	struct join **joins;  /* they wait for that */
-	size_t join_count;
+	struct attrs storing;         /* what is under way */
+	struct list waiters;          /* they wait for that */
+	const struct join *last_join; /* the newest of them, or NULL */
 };
 
 static void store(struct temporary *temporary);
 
 static struct temporary *find(const struct fs *fs, const struct node *node)
 {
-	list_for_each (&fs->files->temporaries, at) {
-		struct temporary *temporary = list_item(at, struct temporary, link);
-
+	list_for_each_item (&fs->files->temporaries, struct temporary, temporary) {
 		if (temporary->node == node)
 			return temporary;
 	}
@@ -38,20 +37,14 @@ static struct temporary *find(const struct fs *fs, const struct node *node)
 static void close_timer(struct temporary *temporary)
 {
 	list_remove(&temporary->link);
-	free(temporary->joins);
 	uv_close((uv_handle_t *)&temporary->timer, loop_free_data);
 }
 
 static void end(struct temporary *temporary)
 {
-	struct join **joins = temporary->joins;
-
-	temporary->joins = NULL;
 	close_timer(temporary);
-	node_drop(temporary->fs, temporary->node);
-	for (size_t i = 0; i < temporary->join_count; i++)
-		join_done(joins[i], 0);
-	free(joins);
+	node_drop(temporary->fs->nodes, temporary->node);
+	waiters_wake(&temporary->waiters, 0);
 }
 
 void temporary_free_all(struct fs *fs)
@@ -79,7 +72,7 @@ static void on_stored(void *data, int error)
 	struct temporary *temporary = data;
 	struct node *node = temporary->node;
 
-	node->due.has &= error ? 0 : attrs_differences(&node->due, &temporary->storing);
+	node->open.due.has &= error ? 0 : attrs_differences(&node->open.due, &temporary->storing);
 	temporary->storing.has = 0;
 	inval_inode(temporary->fs, node->nodeid);
 	if (error && node->attached && error != ESTALE)
@@ -90,9 +83,9 @@ static void on_stored(void *data, int error)
 /* An mtime belongs to the commit of an earlier write, which then stores all that is due. */
 static bool is_left_to_commit(struct node *node)
 {
-	const struct attrs time = {.has = ATTRS_MTIME, .mtime = node->due.mtime};
+	const struct attrs time = {.has = ATTRS_MTIME, .mtime = node->open.due.mtime};
 
-	return (node->due.has & ATTRS_MTIME) && due_defer(node, &node->creator.caller, &time);
+	return (node->open.due.has & ATTRS_MTIME) && due_defer(node, &node->creator.caller, &time);
 }
 
 static void store(struct temporary *temporary)
@@ -101,12 +94,12 @@ static void store(struct temporary *temporary)
 
 	if (temporary->storing.has)
 		return;
-	if (!node->due.has || !node->attached || is_left_to_commit(node)) {
+	if (!node->open.due.has || !node->attached || is_left_to_commit(node)) {
 		end(temporary);
 		return;
 	}
-	temporary->storing = node->due;
-	attr_store(temporary->fs, node, &(struct attr_change){.attrs = node->due}, on_stored,
+	temporary->storing = node->open.due;
+	attr_store(temporary->fs, node, &(struct attr_change){.attrs = node->open.due}, on_stored,
 		   temporary);
 }
 
@@ -125,7 +118,7 @@ static void on_timer(uv_timer_t *timer)
 bool temporary_may_defer(const struct fs *fs, const struct node *node, const struct viewer *caller,
 			 const struct attrs *change)
 {
-	return node->creator.is_mkstemp && node->attached && !fs->closing &&
+	return node->creator.is_mkstemp && node->attached && !fs->ending.closing &&
 	       node_is_created_by(node, caller) && !due_restricts(fs, node, change);
 }
 
@@ -137,13 +130,12 @@ void temporary_defer(struct fs *fs, struct node *node, const struct attrs *chang
 	if (temporary)
 		return;
 	temporary = mem_alloc(sizeof(*temporary));
-	*temporary = (struct temporary){.fs = fs, .node = node};
-	node_hold(node);
+	*temporary = (struct temporary){.fs = fs, .node = node_hold(node)};
+	list_init(&temporary->waiters);
 	list_append(&fs->files->temporaries, &temporary->link);
-	/* These fail only without a callback. */
-	(void)uv_timer_init(&fs->loop->uv, &temporary->timer);
+	timer_init(&temporary->timer, fs, temporary);
+	/* It fails only without a callback. */
 	(void)uv_timer_start(&temporary->timer, on_timer, TEMPORARY_WAIT_MS, TEMPORARY_WAIT_MS);
-	temporary->timer.data = temporary;
 }
 
 void temporary_pause(struct fs *fs, const struct node *node)
@@ -157,7 +149,7 @@ void temporary_pause(struct fs *fs, const struct node *node)
 void temporary_renamed(struct fs *fs, struct node *node)
 {
 	if (find(fs, node))
-		node->due.has = 0;
+		node->open.due.has = 0;
 }
 
 void temporary_resume(struct fs *fs, const struct node *node)
@@ -179,19 +171,12 @@ static bool is_awaited(const struct temporary *temporary, const struct viewer *c
 	       viewer_is_same_process(&temporary->node->creator.caller, caller);
 }
 
-static bool has_join(const struct temporary *temporary, const struct join *join)
-{
-	return temporary->join_count > 0 && temporary->joins[temporary->join_count - 1] == join;
-}
-
 /* A store can end at once, and its waiters can change the list. So each search begins again. */
 static struct temporary *next_awaited(const struct fs *fs, const struct viewer *caller,
 				      const struct node *node, const struct join *join)
 {
-	list_for_each (&fs->files->temporaries, at) {
-		struct temporary *temporary = list_item(at, struct temporary, link);
-
-		if (!has_join(temporary, join) && is_awaited(temporary, caller, node))
+	list_for_each_item (&fs->files->temporaries, struct temporary, temporary) {
+		if (temporary->last_join != join && is_awaited(temporary, caller, node))
 			return temporary;
 	}
 	return NULL;
@@ -203,14 +188,11 @@ void file_before_change(struct fs *fs, const struct viewer *caller, const struct
 	struct join *join = join_begin(then, data);
 
 	for (struct temporary *temporary; (temporary = next_awaited(fs, caller, node, join));) {
-		temporary->joins = mem_realloc(temporary->joins,
-					       (temporary->join_count + 1) * sizeof(struct join *));
-		temporary->joins[temporary->join_count++] = join;
-		join_wait(join);
+		temporary->last_join = join;
+		waiters_add(&temporary->waiters, join_done, join_wait(join));
 		store(temporary);
 	}
-	join_wait(join);
-	file_after_released(fs, join_done, join);
+	file_after_released(fs, join_done, join_wait(join));
 	join_end(join);
 }
 

@@ -12,7 +12,6 @@
  * Only the creator's changes wait, and only if they take no permission away. Without a rename, they
  * are stored before the creator's next change, at a sync or an unlock, or after TEMPORARY_WAIT_MS.
  */
-enum { TEMPORARY_WAIT_MS = 100 };
 
 bool temporary_may_defer(const struct fs *fs, const struct node *node, const struct viewer *caller,
 			 const struct attrs *change);

@@ -4,11 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/join.h"
 #include "fs/base/reply.h"
-#include "fs/file/settle.h"
+#include "fs/file/handle.h"
+#include "fs/request/timer.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
-#include "src/zk/code.h"
 
 struct tether {
 	struct list link; /* in files->tethers */
@@ -18,8 +19,7 @@ struct tether {
 	zxid_t czxid;      /* 0: not known */
 	zxid_t older_zxid; /* the znode is younger than this */
 	bool is_awaited;   /* its first try is under way */
-	struct join **joins;
-	size_t join_count;
+	struct list waiters;
 	uv_timer_t timer;
 };
 
@@ -31,8 +31,8 @@ struct tether *tether_new(struct fs *fs, const char *path)
 	tether->path = mem_strdup(path);
 	tether->session_id = zk_client_session_id(client_session(fs->client));
 	tether->older_zxid = zk_client_last_zxid(client_session(fs->client));
-	(void)uv_timer_init(&fs->loop->uv, &tether->timer); /* never fails */
-	tether->timer.data = tether;
+	timer_init(&tether->timer, fs, tether);
+	list_init(&tether->waiters);
 	list_append(&fs->files->tethers, &tether->link);
 	return tether;
 }
@@ -40,15 +40,12 @@ struct tether *tether_new(struct fs *fs, const char *path)
 static void wake(struct tether *tether)
 {
 	tether->is_awaited = false;
-	for (size_t i = 0; i < tether->join_count; i++)
-		join_done(tether->joins[i], 0);
-	tether->join_count = 0;
+	waiters_wake(&tether->waiters, 0);
 }
 
 static void tether_free(struct tether *tether)
 {
 	list_remove(&tether->link);
-	free(tether->joins);
 	free(tether->path);
 	uv_close((uv_handle_t *)&tether->timer, loop_free_data);
 }
@@ -77,8 +74,7 @@ static void on_timer(uv_timer_t *timer)
 static void retry(struct tether *tether)
 {
 	wake(tether);
-	/* It fails only for a timer that is closing. */
-	(void)uv_timer_start(&tether->timer, on_timer, FILE_RETRY_MS, 0);
+	timer_start(&tether->timer, on_timer, FILE_RETRY_MS);
 }
 
 static bool submit(struct tether *tether, struct zk_request *request, zk_client_on_reply *on_reply)
@@ -87,7 +83,7 @@ static bool submit(struct tether *tether, struct zk_request *request, zk_client_
 
 	request->session_bound = true;
 	request->connection_bound = true;
-	error = -client_submit(tether->fs->client, request, on_reply, tether, NULL);
+	error = -fetch_submit(tether->fs, request, on_reply, tether, NULL);
 	if (error == EAGAIN || error == ETIMEDOUT)
 		retry(tether);
 	else if (error)
@@ -157,7 +153,7 @@ static void look(struct tether *tether)
 	submit(tether, &request, on_stat);
 }
 
-static void begin(struct tether *tether)
+void tether_cut_in_doubt(struct tether *tether)
 {
 	tether->is_awaited = true;
 	look(tether);
@@ -172,21 +168,15 @@ void tether_cut(struct tether *tether, const struct node *node)
 	free(tether->path);
 	tether->path = mem_strdup(node->path);
 	tether->czxid = node->czxid;
-	begin(tether);
-}
-
-void tether_cut_in_doubt(struct tether *tether)
-{
-	begin(tether);
+	tether->is_awaited = true;
+	look(tether);
 }
 
 /* ---- all tethers ---- */
 
 void tether_note_created(struct fs *fs, struct bytes path, zxid_t czxid)
 {
-	list_for_each (&fs->files->tethers, at) {
-		struct tether *tether = list_item(at, struct tether, link);
-
+	list_for_each_item (&fs->files->tethers, struct tether, tether) {
 		if (czxid > tether->older_zxid && bytes_equal_text(path, tether->path))
 			tether->older_zxid = czxid;
 	}
@@ -194,14 +184,8 @@ void tether_note_created(struct fs *fs, struct bytes path, zxid_t czxid)
 
 void tether_await_all(struct fs *fs, struct join *join)
 {
-	list_for_each (&fs->files->tethers, at) {
-		struct tether *tether = list_item(at, struct tether, link);
-
-		if (!tether->is_awaited)
-			continue;
-		tether->joins = mem_realloc(tether->joins,
-					    (tether->join_count + 1) * sizeof(struct join *));
-		tether->joins[tether->join_count++] = join;
-		join_wait(join);
+	list_for_each_item (&fs->files->tethers, struct tether, tether) {
+		if (tether->is_awaited)
+			waiters_add(&tether->waiters, join_done, join_wait(join));
 	}
 }

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "fs/base/path_map.h"
 #include "fs/base/reply.h"
 #include "fs/file/handle.h"
 #include "src/base/log.h"
@@ -13,7 +14,6 @@ enum { TRIES_MAX = 100 };
 
 struct ttl_file {
 	struct map_entry by_path;
-	char *path;
 	struct zk_kind kind;
 	zxid_t czxid;
 };
@@ -30,28 +30,9 @@ struct renewal {
 
 /* ---- the files of this mount ---- */
 
-static void forget(struct map *files, struct map_entry *entry)
-{
-	struct ttl_file *file = map_item(entry, struct ttl_file, by_path);
-
-	map_remove(files, entry);
-	free(file->path);
-	free(file);
-}
-
 void ttl_forget(struct fs *fs, struct bytes path)
 {
-	struct map_entry *found = map_find(&fs->files->with_ttl, path);
-
-	if (found)
-		forget(&fs->files->with_ttl, found);
-}
-
-void ttl_release(struct map *files)
-{
-	map_for_each (files, at)
-		forget(files, at);
-	map_release(files);
+	path_map_remove(&fs->files->with_ttl, path_map_find(&fs->files->with_ttl, path));
 }
 
 void ttl_remember(struct fs *fs, struct bytes path, const struct create_mode *mode, zxid_t czxid)
@@ -63,36 +44,30 @@ void ttl_remember(struct fs *fs, struct bytes path, const struct create_mode *mo
 
 	if (!zk_kind_is_removable(kind) || czxid == 0)
 		return;
-	znode = znode_peek(fs, path);
+	znode = znode_peek(fs_cache(fs), path);
 	if (znode)
 		znode_set_kind(znode, kind, czxid);
-	file = mem_alloc(sizeof(*file));
-	*file = (struct ttl_file){.path = bytes_dup(path), .kind = kind, .czxid = czxid};
 	ttl_forget(fs, path);
 	if (files->count >= TTL_FILES_MAX)
-		forget(files, map_first(files));
-	map_insert(files, &file->by_path, bytes_of_text(file->path));
-}
-
-static const struct ttl_file *find(const struct fs *fs, struct bytes path)
-{
-	struct map_entry *found = map_find(&fs->files->with_ttl, path);
-
-	return found ? map_item(found, struct ttl_file, by_path) : NULL;
+		path_map_remove(files, map_first(files));
+	file = path_map_add(files, path, sizeof(*file));
+	file->kind = kind;
+	file->czxid = czxid;
 }
 
 zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms)
 {
-	const struct ttl_file *file = find(fs, path);
+	const struct ttl_file *file = path_map_find(&fs->files->with_ttl, path);
 
 	return file && ttl_ms != 0 && file->kind.ttl_ms == ttl_ms ? file->czxid : 0;
 }
 
 struct zk_kind ttl_kind_of(const struct fs *fs, struct bytes path, zxid_t czxid)
 {
-	const struct ttl_file *file = find(fs, path);
+	const struct ttl_file *file = path_map_find(&fs->files->with_ttl, path);
 
-	return file && file->czxid == czxid ? file->kind : znode_kind(znode_peek(fs, path), czxid);
+	return file && file->czxid == czxid ? file->kind
+					    : znode_kind(znode_peek(fs_cache(fs), path), czxid);
 }
 
 struct zk_kind ttl_kind_in_reply(const struct fs *fs, struct bytes path,
@@ -141,7 +116,7 @@ static void on_written(struct request *request, const struct zk_reply *reply, vo
 	struct bytes path = bytes_of_text(renewal->node->path);
 	struct zk_stat stat;
 
-	znode_forget(request->fs, path, ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(request->fs), path, ZNODE_STAT | ZNODE_DATA);
 	if (must_repeat(request->fs, renewal, reply)) {
 		read_value(request, renewal);
 	} else if (reply_errno(reply)) {
@@ -162,18 +137,13 @@ static void on_value(struct request *request, const struct zk_reply *reply, void
 	struct renewal *renewal = data;
 	struct bytes path = bytes_of_text(renewal->node->path);
 	struct zk_get_data_response response = {0};
-	struct jute_reader body = reply->body;
 	struct zk_request set;
-	int error = reply_errno(reply);
+	int error = reply_data(reply, &response);
 
-	if (!error)
-		zk_get_data_response_read(&body, &response);
-	if (!error && body.error)
-		error = EIO;
 	if (!error && response.stat.czxid != ttl_own_czxid(request->fs, path, renewal->ttl_ms))
 		error = ESTALE;
 	if (error) {
-		znode_forget(request->fs, path, ZNODE_STAT | ZNODE_DATA);
+		znode_forget(fs_cache(request->fs), path, ZNODE_STAT | ZNODE_DATA);
 		finish(renewal, error, NULL);
 		return;
 	}

@@ -14,7 +14,6 @@ enum { TTL_FILES_MAX = 65536 };
 /* The mount has created a znode in that mode. Other kinds, and the czxid 0, are ignored. */
 void ttl_remember(struct fs *fs, struct bytes path, const struct create_mode *mode, zxid_t czxid);
 void ttl_forget(struct fs *fs, struct bytes path);
-void ttl_release(struct map *files);
 
 /* The czxid of the file that this mount has created at path with that TTL, or 0. */
 zxid_t ttl_own_czxid(const struct fs *fs, struct bytes path, int64_t ttl_ms);

@@ -7,6 +7,7 @@
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 
+#include "fs/host/process.h"
 #include "src/base/text.h"
 
 enum { ARGUMENT_COUNT = 4 };
@@ -108,13 +109,10 @@ static enum system_call parse(const char *line)
 
 enum system_call call_of_thread(pid_t thread)
 {
-	char line[256];
-	char path[64];
+	FILE *file = is_safe_to_read() ? fopen(process_path(thread, "syscall").text, "re") : NULL;
 	enum system_call call;
-	FILE *file;
+	char line[256];
 
-	(void)snprintf(path, sizeof(path), "/proc/%d/syscall", (int)thread);
-	file = is_safe_to_read() ? fopen(path, "re") : NULL;
 	if (!file)
 		return CALL_UNKNOWN;
 	call = fgets(line, sizeof(line), file) ? parse(line) : CALL_UNKNOWN;
@@ -125,19 +123,7 @@ enum system_call call_of_thread(pid_t thread)
 /* execve(2) closes descriptors before it maps the new program, and an exit after it has none. */
 static bool has_program(pid_t thread)
 {
-	bool has = false;
-	char line[256];
-	FILE *status;
-
-	(void)snprintf(line, sizeof(line), "/proc/%d/status", (int)thread);
-	status = fopen(line, "re");
-	if (!status)
-		return false;
-	while (!has && fgets(line, sizeof(line), status))
-		has = text_begins_with(line, "VmExe:") &&
-		      strtol(line + strlen("VmExe:"), NULL, 10) > 0;
-	(void)fclose(status); /* nothing was written */
-	return has;
+	return process_status_number(thread, "VmExe:") > 0;
 }
 
 /* While execve(2) closes descriptors, it holds a lock for which the read of the call would wait. */

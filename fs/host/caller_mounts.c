@@ -52,14 +52,12 @@ static bool has_only_whole_mounts(struct caller_mounts *mounts, dev_t device, pi
 {
 	struct pollfd change = {.fd = mounts->own_fd, .events = POLLPRI};
 	uint64_t mount_id;
-	char root[64];
 
 	if (mounts->own_fd < 0)
 		mounts->own_fd = open(MOUNT_TABLE_OWN, O_RDONLY | O_CLOEXEC);
 	if (change.fd < 0 || poll(&change, 1, 0) != 0)
 		read_own(mounts, device);
-	(void)snprintf(root, sizeof(root), "/proc/%d/root", (int)thread);
-	return mounts->is_whole && find_mount_id(root, &mount_id) &&
+	return mounts->is_whole && find_mount_id(process_path(thread, "root").text, &mount_id) &&
 	       mount_id == mounts->root_mount_id;
 }
 
@@ -77,14 +75,6 @@ void caller_mounts_release(struct caller_mounts *mounts)
 {
 	if (mounts->is_open && mounts->own_fd >= 0)
 		(void)close(mounts->own_fd); /* it was only polled */
-}
-
-static void read_table(struct mount_table *table, pid_t thread)
-{
-	char path[64];
-
-	(void)snprintf(path, sizeof(path), "/proc/%d/mountinfo", (int)thread);
-	mount_table_init_from(table, path);
 }
 
 static bool is_on(const struct mount_table *table, const char *path, dev_t device)
@@ -111,7 +101,7 @@ char *caller_mounts_find_path(struct caller_mounts *mounts, dev_t device, pid_t 
 
 	if (!caller_mounts_know_threads(mounts))
 		return NULL;
-	read_table(&table, thread);
+	mount_table_init_from(&table, process_path(thread, "mountinfo").text);
 	entry = mount_table_find(&table, path);
 	if (entry && entry->device == device)
 		found = mem_printf("%.*s%s", (int)prefix_size(entry->root), entry->root,
@@ -174,7 +164,7 @@ bool caller_mounts_allow_climb(struct caller_mounts *mounts, dev_t device, pid_t
 		return step_count <= count_dirs(link);
 	if (step_count <= count_dirs(link) && has_only_whole_mounts(mounts, device, thread))
 		return true;
-	read_table(&table, thread);
+	mount_table_init_from(&table, process_path(thread, "mountinfo").text);
 	for (size_t i = 0; i < table.count; i++) {
 		const struct mount_entry *entry = &table.entries[i];
 		const char *part = entry->device == device ? part_below(link, entry->root) : NULL;

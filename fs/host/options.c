@@ -272,26 +272,6 @@ static bool set_file(char **file, const char *value)
 	return true;
 }
 
-static bool set_ca(struct fs_options *options, const char *value)
-{
-	return set_file(&options->ca, value);
-}
-
-static bool set_cert(struct fs_options *options, const char *value)
-{
-	return set_file(&options->cert, value);
-}
-
-static bool set_key(struct fs_options *options, const char *value)
-{
-	return set_file(&options->key, value);
-}
-
-static bool set_jaas(struct fs_options *options, const char *value)
-{
-	return set_file(&options->jaas, value);
-}
-
 static bool set_principal(struct fs_options *options, const char *value)
 {
 	struct principal principal;
@@ -384,7 +364,7 @@ struct field {
 static const struct mount_option {
 	const char *name;
 	const char *form; /* for the message about a wrong value */
-	bool (*set)(struct fs_options *options, const char *value);
+	bool (*set)(struct fs_options *options, const char *value); /* NULL: it is a file */
 	struct field field;
 } mount_options[] = {
 	{"timeout", "timeout=SECONDS, e.g. timeout=10", set_timeout, VALUE(timeout_ms)},
@@ -410,10 +390,10 @@ static const struct mount_option {
 	{"auth", "auth=SCHEME:CREDENTIALS, e.g. auth=digest:user:password", add_auth, VALUE(auths)},
 	{"authfile", "authfile=FILE, a readable file with SCHEME:CREDENTIALS on each line",
 	 has_authfile, VALUE(auths)},
-	{"ca", "ca=FILE, the trusted CA certificates", set_ca, STRING(ca)},
-	{"cert", "cert=FILE, the client certificate", set_cert, STRING(cert)},
-	{"key", "key=FILE, the private key of cert", set_key, STRING(key)},
-	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", set_jaas, STRING(jaas)},
+	{"ca", "ca=FILE, the trusted CA certificates", NULL, STRING(ca)},
+	{"cert", "cert=FILE, the client certificate", NULL, STRING(cert)},
+	{"key", "key=FILE, the private key of cert", NULL, STRING(key)},
+	{"jaas", "jaas=FILE, a JAAS configuration with a section Client", NULL, STRING(jaas)},
 	{"principal", "principal=SERVICE/HOST, the Kerberos principal of the servers",
 	 set_principal, STRING(principal)},
 };
@@ -550,6 +530,14 @@ static int refuse_unknown(const char *text, const struct list_place *place, stru
 	return place->is_sloppy ? FS_EXIT_OK : FS_EXIT_USAGE;
 }
 
+static bool set_option(struct fs_options *options, const struct mount_option *option,
+		       const char *value)
+{
+	if (option->set)
+		return option->set(options, value);
+	return set_file((void *)((char *)options + option->field.offset), value);
+}
+
 /* Apply one "name" or "name=value". */
 static int apply_option(struct fs_options *options, const char *text,
 			const struct list_place *place, struct error *ret_error)
@@ -570,7 +558,7 @@ static int apply_option(struct fs_options *options, const char *text,
 		status = refuse_value(name, value, NULL, place, ret_error);
 	else if (flag)
 		*(bool *)((char *)options + flag->offset) = flag->value;
-	else if (option && !option->set(options, value))
+	else if (option && !set_option(options, option, value))
 		status = refuse_value(name, value, option->form, place, ret_error);
 	else if (value && strcmp(name, "authfile") == 0)
 		status = fs_options_read_authfile(options, value, ret_error);

@@ -17,6 +17,29 @@ enum { STATUS_SIZE = 512 };
 
 enum { PARENT_THREADS_MAX = 64 };
 
+struct process_path process_path(pid_t thread, const char *name)
+{
+	struct process_path path;
+
+	(void)snprintf(path.text, sizeof(path.text), "/proc/%d/%s", (int)thread, name);
+	return path;
+}
+
+long process_status_number(pid_t thread, const char *key)
+{
+	FILE *status = fopen(process_path(thread, "status").text, "re");
+	long number = -1;
+	char line[256];
+
+	if (!status)
+		return -1;
+	while (number < 0 && fgets(line, sizeof(line), status))
+		if (text_begins_with(line, key))
+			number = strtol(line + strlen(key), NULL, 10);
+	(void)fclose(status); /* it was only read */
+	return number;
+}
+
 /* The text after "\nkey:\t", or NULL. */
 static const char *field(const char *status, const char *key)
 {
@@ -42,35 +65,26 @@ static struct process parse_status(const char *status)
 
 struct process process_of_thread(pid_t thread)
 {
-	char path[64];
+	int fd = thread > 0 ? open(process_path(thread, "status").text, O_RDONLY | O_CLOEXEC) : -1;
 	char status[STATUS_SIZE + 1];
 	ssize_t size;
-	int fd;
 
-	if (thread <= 0)
-		return (struct process){.group = 0};
-	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)thread);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return (struct process){.group = 0};
 	size = read(fd, status, STATUS_SIZE);
 	(void)close(fd); /* nothing was written */
-	if (size <= 0)
-		return (struct process){.group = 0};
-	status[size] = '\0';
+	status[size > 0 ? size : 0] = '\0';
 	return parse_status(status);
 }
 
 pid_t process_group_of_thread(pid_t thread)
 {
-	char path[64];
 	clockid_t clock;
 
 	/* Only the id of a process has a process clock. */
 	if (thread <= 0 || clock_getcpuclockid(thread, &clock) != 0)
 		return process_of_thread(thread).group;
-	(void)snprintf(path, sizeof(path), "/proc/%d/status", (int)thread);
-	return faccessat(AT_FDCWD, path, R_OK, 0) == 0 ? thread : 0;
+	return faccessat(AT_FDCWD, process_path(thread, "status").text, R_OK, 0) == 0 ? thread : 0;
 }
 
 bool process_has_thread(pid_t process, pid_t thread)
@@ -107,11 +121,9 @@ static void add_children_of_thread(struct process_list *list, pid_t process, lon
 void process_list_add_children(struct process_list *list, pid_t process)
 {
 	const struct dirent *entry;
-	char path[64];
 	DIR *threads;
 
-	(void)snprintf(path, sizeof(path), "/proc/%d/task", (int)process);
-	threads = opendir(path);
+	threads = opendir(process_path(process, "task").text);
 	if (!threads)
 		return;
 	for (int count = 0; count < PARENT_THREADS_MAX && (entry = readdir(threads));) {
@@ -171,4 +183,45 @@ bool viewer_is_same_process(const struct viewer *resolved, const struct viewer *
 	if (resolved->thread == caller->thread)
 		return caller->thread != 0;
 	return resolved->process != 0 && resolved->process == viewer_resolve(caller).process;
+}
+
+/* ---- the opener of a file ---- */
+
+enum { ANCESTORS_MAX = 1000 };
+
+bool opener_has_ended(pid_t opener)
+{
+	struct process leader = process_of_thread(opener);
+
+	/* Another process may have the id by now, but then as a thread of another group. */
+	return leader.group != opener || leader.is_dead;
+}
+
+bool opener_is_process_of(pid_t opener, pid_t thread)
+{
+	if (opener == 0 || thread <= 0)
+		return false;
+	return thread == opener || process_group_of_thread(thread) == opener;
+}
+
+bool opener_is_ancestor(pid_t opener, pid_t thread)
+{
+	pid_t at = thread;
+
+	if (opener == 0 || thread <= 0)
+		return false;
+	/* No chain is that long; one that changes while it is read might have no end. */
+	for (int i = 0; i < ANCESTORS_MAX; i++) {
+		struct process process;
+
+		if (at == opener)
+			return i == 0 || opener != 1;
+		process = process_of_thread(at);
+		if (process.group == opener)
+			return i == 0 || opener != 1;
+		if (process.group == 0 || process.parent == 0)
+			return false;
+		at = process.parent;
+	}
+	return false;
 }

@@ -11,6 +11,15 @@ struct process {
 	bool is_dead; /* a zombie, which has closed its files already */
 };
 
+/* The path of a file in /proc/TID. */
+struct process_path {
+	char text[64];
+};
+struct process_path process_path(pid_t thread, const char *name);
+
+/* The number after a key such as "VmSize:" in its status; -1 if there is no such line. */
+long process_status_number(pid_t thread, const char *key);
+
 /* Read /proc/TID/status. */
 struct process process_of_thread(pid_t thread);
 /* Its group alone, which is much cheaper for the main thread of a process. */
@@ -49,5 +58,23 @@ struct viewer viewer_resolve(const struct viewer *caller);
 
 /* Return whether caller belongs to the process of resolved. */
 bool viewer_is_same_process(const struct viewer *resolved, const struct viewer *caller);
+
+/* ---- the opener of a file ---- */
+
+/*
+ * The opener of a handle is the process (thread group) whose open(2) has made it. Descriptors are
+ * inherited, so others may write and close it too. An opener of 0 is not known.
+ */
+
+/* Whether the process has closed all its files for good. */
+bool opener_has_ended(pid_t opener);
+
+/* Whether the thread belongs to the process `opener`. */
+bool opener_is_process_of(pid_t opener, pid_t thread);
+/*
+ * Whether it belongs to the process `opener` or to a descendant of that. Process 1 has only itself:
+ * it adopts whatever is left behind.
+ */
+bool opener_is_ancestor(pid_t opener, pid_t thread);
 
 #endif

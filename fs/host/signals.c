@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "src/base/text.h"
+#include "fs/host/process.h"
 
 static uint64_t bit_of(int number)
 {
@@ -27,20 +27,12 @@ static uint64_t set_of(const char *line, const char *key)
 	return strncmp(line, key, strlen(key)) == 0 ? strtoull(line + strlen(key), NULL, 16) : 0;
 }
 
-static FILE *open_of_thread(pid_t thread, const char *name)
-{
-	char path[64];
-
-	(void)snprintf(path, sizeof(path), "/proc/%d/%s", (int)thread, name);
-	return fopen(path, "re");
-}
-
 bool signals_are_fatal(pid_t thread)
 {
 	uint64_t pending = 0;
 	uint64_t harmless = harmless_signals();
 	char line[256];
-	FILE *status = open_of_thread(thread, "status");
+	FILE *status = fopen(process_path(thread, "status").text, "re");
 
 	if (!status)
 		return false;
@@ -56,16 +48,7 @@ bool signals_are_fatal(pid_t thread)
 /* A thread gives up its memory before its files. Unlike status, stat can wait for an execve(2). */
 static bool has_memory(pid_t thread)
 {
-	bool has = false;
-	char line[256];
-	FILE *status = open_of_thread(thread, "status");
-
-	if (!status)
-		return false;
-	while (!has && fgets(line, sizeof(line), status))
-		has = text_begins_with(line, "VmSize:");
-	(void)fclose(status); /* nothing was written */
-	return has;
+	return process_status_number(thread, "VmSize:") >= 0;
 }
 
 /* The fields of /proc/TID/stat, as proc(5) numbers them. */
@@ -80,7 +63,7 @@ enum {
 /* The flag PF_SIGNALED would not do: exit(3) sets it in the other threads of a healthy process. */
 struct death signals_death_of(pid_t thread)
 {
-	FILE *stat = has_memory(thread) ? NULL : open_of_thread(thread, "stat");
+	FILE *stat = has_memory(thread) ? NULL : fopen(process_path(thread, "stat").text, "re");
 	long fields[FIELD_EXIT_CODE + 1];
 	struct death death = {0};
 	char line[2048];

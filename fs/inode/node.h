@@ -1,25 +1,12 @@
 #ifndef FS_NODE_H
 #define FS_NODE_H
 
-#include <stdint.h>
-#include <sys/types.h>
-
-#include "fs/base/attrs.h"
+#include "fs/base/name.h"
+#include "fs/cache/cache.h"
 #include "fs/host/process.h"
-#include "src/base/bytes.h"
-#include "src/base/list.h"
-#include "src/base/map.h"
-#include "src/base/msec.h"
-#include "src/base/slab.h"
-#include "src/zk/record.h"
-#include "src/zk/zxid.h"
 
-struct fs;
-struct znode;
 struct file;
-struct fuse_entry_param;
-struct stat;
-struct value;
+struct queue;
 
 /*
  * Nodes: the inodes of this mount that the kernel holds. A node lives from the
@@ -61,15 +48,6 @@ enum node_kind {
 	NODE_LOCKS,
 };
 
-/* How a name below a mode directory is created; all false for plain names. */
-struct create_mode {
-	bool ephemeral;
-	bool sequential;
-	bool container;
-	bool tethered;  /* ".ttl=0" below ".ephemeral": fs/file/tether.h */
-	int64_t ttl_ms; /* 0: none */
-};
-
 /* The caller that has created a znode through this mount. */
 struct creator {
 	struct viewer caller;
@@ -81,21 +59,12 @@ struct creator {
 	bool is_mkstemp;      /* it was created as mkstemp(3) does: see fs/file/temporary.h */
 };
 
-/* What a node asks of its open file, and tells it: see fs/file/view.h and fs/file/handle.c. */
-struct node;
-struct file_ops {
-	bool (*is_unborn)(const struct node *node);
-	void (*stat)(const struct node *node, const struct viewer *viewer, struct zk_stat *stat);
-	bool (*differs)(const struct node *node, const struct zk_stat *stat);
-	void (*gone)(struct node *node);
-	bool (*replaced)(struct node *node, zxid_t zxid);
-};
-
 /* What the table has of a node, whether that is full or bare. */
 struct node_slot {
 	struct map_entry by_id;
 	struct map_entry by_key; /* in the table only while attached */
 	struct list age;         /* in node_table.recent, idle or abandoned; or in none */
+	uint64_t lookup_count;   /* references that the kernel holds */
 	uint32_t child_count;    /* of attached nodes that have it as their parent */
 	bool is_recent;
 	bool is_bare;
@@ -105,7 +74,6 @@ struct node {
 	struct node_slot slot;
 	uint64_t nodeid;
 	uint64_t parent_nodeid; /* of its directory when it was attached last; or 0 */
-	uint64_t lookup_count;  /* references that the kernel holds */
 	unsigned hold_count;    /* by node_hold */
 	enum node_kind kind;
 	struct create_mode mode; /* NODE_MODE */
@@ -114,64 +82,93 @@ struct node {
 	uint64_t ino;
 	zxid_t czxid; /* of the znode; 0 while the file is unborn */
 	bool attached;
+	bool is_link;
+	bool is_empty_dir;   /* it is a directory by znode_is_empty_dir alone */
 	struct znode *znode; /* the cache's entry of path, while attached */
+	struct file *file;   /* or NULL; it holds the node (fs/file/file.h) */
 	struct zk_stat stat; /* as shown last, for handles of a deleted znode */
 	struct attrs attrs;  /* the stored ones that came with stat; of an unborn file, its first */
-	struct attrs due;    /* set here, and stored by the next commit (fs/file/due.h) */
-	bool loses_setuid;   /* with the next commit, whatever its mode is by then */
-	bool is_link;
 	struct creator creator;
-	bool lacks_writes;         /* the ending mount has discarded some since the last commit */
-	zxid_t cached_mzxid;       /* of the attributes that the kernel may have cached; 0: none */
-	msec_t named_until_ms;     /* detached: fresh.cached_until_ms of that moment */
-	msec_t cached_until_ms;    /* loop time until which the kernel needs no request for stat */
-	struct list cached_link;   /* in node_table.cached, outdated or unsettled */
-	zxid_t shown_mzxid;        /* of the attributes that the kernel got last, or 0 */
-	struct attrs shown;        /* the mode, owner and group that the kernel got last */
-	uid_t former_uid;          /* the owner before that, in case the kernel has discarded it */
-	bool is_being_set;         /* a SETATTR awaits its reply */
-	unsigned shown_count;      /* of the replies with attributes */
-	struct list detached_link; /* in node_table.detached */
-	struct list retype_link;   /* in node_table.changed or node_table.to_check */
-	struct file *file;         /* or NULL; it holds the node (fs/file/file.h) */
-	const struct file_ops *file_ops; /* set while there is a file */
-	unsigned locked_dir; /* unanswered requests whose callers hold the lock of this directory */
-	unsigned locked_inode;
-	struct list unborn;     /* NODE_DIR, NODE_MODE: unborn files in it (fs/file/file.h) */
-	bool is_empty_dir;      /* it is a directory by znode_is_empty_dir alone */
-	bool has_own_data;      /* NODE_DIR: its value was set through this mount */
-	unsigned lister_count;  /* NODE_DIR: streams that are not at their ends */
-	msec_t listed_ms;       /* loop time when one of them was opened or read last */
-	unsigned move_count;    /* by own renames */
-	uint64_t successor;     /* the nodeid that its handles went to (file_move), or 0 */
-	bool is_replaced;       /* its handles show another file, whose attributes it has */
-	bool is_unlinked;       /* through this mount, so the kernel has dropped its name */
-	bool is_removed;        /* by another client, and no target of a rename came before */
-	bool is_misplaced;      /* the kernel has it under another file's name (rename.c) */
-	unsigned running_count; /* handles that execve(2) has opened, or is opening */
-	/* The kernel has found it in .ephemeral. An OPEN does not say which name was used. */
-	bool is_claimed;
-	/* See fs/events/former.h. */
-	uint64_t stale_until; /* NODE_DIR: the inval_done_count that ends an old name; or 0 */
-	bool is_former;
-	struct value *remains;   /* the value that its handles had last; or NULL */
-	struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
-	struct list former_link; /* in former_of->formers */
-	bool former_waits;       /* in fs/events/inject.c: a FORMER of it is queued */
-	bool change_waits;       /* in fs/events/inject.c: a MODIFIED of it is queued */
+
+	struct {                       /* owner: node.c */
+		struct list link;      /* in node_table.detached */
+		msec_t named_until_ms; /* the table's at that moment */
+	} detached;
+
+	struct {                  /* owner: fs/core/inval.c */
+		struct list link; /* in node_table.cached, outdated or unsettled */
+		msec_t until_ms;  /* until when the kernel needs no request for stat */
+	} cached;
+
+	/* The attributes that the kernel got last. */
+	struct {                     /* owner: fs/request/shown.c */
+		struct attrs access; /* the mode, owner and group */
+		zxid_t mzxid;        /* or 0 */
+		zxid_t cached_mzxid; /* the same if the kernel may have cached them; else 0 */
+		uid_t former_uid;    /* the owner before, in case the kernel has discarded them */
+		unsigned count;      /* of the replies with attributes */
+		bool is_being_set;   /* a SETATTR awaits its reply */
+	} shown;
+
+	/* The unanswered requests whose callers hold these locks of the kernel. */
+	struct { /* owner: fs/request/request.c */
+		unsigned dir;
+		unsigned inode;
+	} locked;
+
+	struct {                         /* owner: fs/events */
+		struct list retype_link; /* in node_table.changed or node_table.to_check */
+		struct queue
+			*queue; /* of the commands that wait in it (fs/events/command.h); or NULL */
+		/* For the next five, see fs/events/former.h. */
+		struct list former_link; /* in former_of->formers */
+		struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
+		struct value *remains;   /* the value that its handles had last; or NULL */
+		uint64_t stale_until; /* the inval_done_count that ends an old name in it; or 0 */
+		bool is_former;
+		bool former_waits; /* a FORMER of it is queued */
+		bool change_waits; /* a MODIFIED of it is queued */
+		bool has_own_data; /* NODE_DIR: its value was set through this mount */
+		bool is_removed;   /* by another client, and no target of a rename came before */
+	} events;
+
+	struct {                    /* owner: fs/file */
+		struct attrs due;   /* set here, and stored by the next commit (fs/file/due.h) */
+		struct list unborn; /* NODE_DIR, NODE_MODE: the unborn files in it */
+		uint64_t successor; /* the nodeid that its handles went to (file_move), or 0 */
+		unsigned running_count; /* handles that execve(2) has opened, or is opening */
+		bool loses_setuid;      /* with the next commit, whatever its mode is by then */
+		bool lacks_writes; /* the ending mount has discarded some since the last commit */
+		bool is_unborn;   /* it has no znode yet, but is found, listed and has attributes */
+		bool is_replaced; /* its handles show another file, whose attributes it has */
+	} open;
+
+	struct {                       /* owner: fs/names */
+		msec_t listed_ms;      /* NODE_DIR: when a stream of it was opened or read last */
+		unsigned lister_count; /* of those that are not at their ends */
+		unsigned move_count;   /* by own renames */
+		bool is_unlinked;      /* through this mount, so the kernel has dropped its name */
+		bool is_misplaced;     /* the kernel has it under another file's name */
+		/* The kernel has found it in .ephemeral. An OPEN does not say which name was used. */
+		bool is_claimed;
+	} names;
 };
 
-/* What an attached file or directory was when its node was freed. */
-struct forgotten_node {
-	struct bytes path;
-	uint64_t parent_nodeid;
+/* Work on many nodes is done in slices of NODE_SLICE_COUNT, between the turns of the loop. */
+enum { NODE_ROOT_ID = 1, NODE_SLICE_COUNT = 1024 };
+
+/* What a file or directory was before it lost its name or was freed. Its taker frees it. */
+struct node_record {
+	struct list link;
+	uint64_t nodeid;
 	zxid_t czxid;
+	zxid_t mzxid;
 	bool is_dir;
-	bool is_link;
-	bool is_empty_dir;
+	char path[];
 };
 
 struct node_table {
+	struct cache *cache;
 	struct slabs slabs; /* of the full nodes */
 	struct map by_id;   /* this and the next: struct node_slot */
 	struct map by_key;
@@ -187,27 +184,36 @@ struct node_table {
 	struct list changed;   /* the nodes whose type a reported change may have outdated */
 	struct list to_check;  /* those of them that a sync waits for */
 	uint64_t nodeid_next;
+	msec_t named_until_ms; /* the kernel may have names from a lease until then (fresh_now_ms) */
+	struct forgotten *forgotten; /* the table of fs/inode/forgotten.h; or NULL */
+	/* The outputs, for fs/events/compare.h: */
+	struct list detach_records; /* of live nodes */
+	struct list free_records;   /* of attached nodes, if watchers may know them by a list */
 };
 
-/* Make the root too: nodeid 1, a directory for fs->root_path. */
-void node_table_init(struct fs *fs);
+/* Make the root too, a directory for the cache's root_path. */
+struct node_table *node_table_new(struct cache *cache);
 /* Free all nodes, at the end of the mount, whatever references there are. */
-void node_table_release(struct fs *fs);
+void node_table_free(struct node_table *nodes);
 
-/* ---- node_age.c: each call does one slice of the work, and true asks for another ---- */
+/* Take the oldest record of one of the outputs, or NULL. */
+struct node_record *node_next_record(struct list *records);
 
-enum { NODE_SLICE_COUNT = 1024 };
-/* Free the abandoned nodes, and make the oldest recent ones idle. */
-bool node_table_age(struct fs *fs, size_t recent_count_max);
-/* Ask the kernel to forget the oldest idle nodes. */
-bool node_table_prune(struct fs *fs);
-
-/* ---- node.c ---- */
+/* Make a recent node that is not held, and whose attributes the kernel has dropped, idle. */
+void node_make_idle(struct node_table *nodes, struct node *node);
+void node_note_use(struct node_table *nodes, struct node *node);
+/* Take it out of the list that its age has put it in. */
+void node_leave_age(struct node_table *nodes, struct node *node);
 
 /* For walks through node_table.by_id. Only node_of_slot restores a bare node. */
 static inline struct node_slot *node_slot_at(const struct map_entry *by_id)
 {
 	return map_item(by_id, struct node_slot, by_id);
+}
+
+static inline struct node *node_of_full_slot(const struct node_slot *slot)
+{
+	return list_item(slot, struct node, slot);
 }
 
 static inline uint64_t node_slot_id(const struct node_slot *slot)
@@ -216,17 +222,17 @@ static inline uint64_t node_slot_id(const struct node_slot *slot)
 }
 
 struct bytes node_slot_path(const struct node_slot *slot);
-struct node *node_of_slot(const struct fs *fs, struct node_slot *slot);
+struct node *node_of_slot(struct node_table *nodes, struct node_slot *slot);
 
 /* The node of a nodeid; NULL is a fault of the kernel's or of zkfs: answer ESTALE. */
-struct node *node_find(const struct fs *fs, uint64_t nodeid);
+struct node *node_find(struct node_table *nodes, uint64_t nodeid);
 
 /* The attached node of a path, be it a file or a directory, or NULL. */
-struct node *node_of_path(const struct fs *fs, struct bytes path);
+struct node *node_of_path(struct node_table *nodes, struct bytes path);
 /* The same, if it is live. */
-struct node *node_of_path_live(const struct fs *fs, struct bytes path);
+struct node *node_of_path_live(struct node_table *nodes, struct bytes path);
 /* The attached node of that kind for path, or NULL. mode is for NODE_MODE only. */
-struct node *node_of_key(const struct fs *fs, enum node_kind kind, struct bytes path,
+struct node *node_of_key(struct node_table *nodes, enum node_kind kind, struct bytes path,
 			 const struct create_mode *mode);
 
 /*
@@ -237,7 +243,7 @@ struct node *node_of_key(const struct fs *fs, enum node_kind kind, struct bytes 
  * A new node has no references: hold it, or name it in a reply before anything
  * else can happen (request_reply_entry frees it if the kernel doesn't take it).
  */
-struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
+struct node *node_get(struct node_table *nodes, enum node_kind kind, struct bytes path,
 		      const struct create_mode *mode, zxid_t czxid);
 
 /*
@@ -245,59 +251,33 @@ struct node *node_get(struct fs *fs, enum node_kind kind, struct bytes path,
  * is gone, beside the node that is attached there now. It has no references, as
  * above.
  */
-struct node *node_new_detached(struct fs *fs, enum node_kind kind, struct bytes path);
+struct node *node_new_detached(struct node_table *nodes, enum node_kind kind, struct bytes path);
 
-/* The type of a znode on this mount, and its node; the parts that tell the type are known. */
-bool node_shows_dir(const struct fs *fs, const struct znode *znode);
-struct node *node_of_znode(struct fs *fs, const struct znode *znode);
+/* The type of a znode on this mount; the parts that tell the type are known. */
+bool node_shows_dir(struct node_table *nodes, const struct znode *znode);
 
-/* The node of path no longer fits its znode: detach it, so that the kernel looks it up again. */
-void node_retyped(struct fs *fs, struct bytes path);
-
-/*
- * For a sync: make the kernel drop the names of detached nodes, without waiting for the notifier.
- * Calls such as rename(2) check the type of a cached name and never ask the mount.
- */
-void node_drop_old_names(struct fs *fs);
-
-void node_hold(struct node *node);
-void node_drop(struct fs *fs, struct node *node);
-void node_forget(struct fs *fs, struct node *node, uint64_t lookup_count);
+struct node *node_hold(struct node *node);
+void node_drop(struct node_table *nodes, struct node *node); /* NULL is fine */
+void node_forget(struct node_table *nodes, struct node *node, uint64_t lookup_count);
 /* The same without restoring a bare node. An unknown nodeid is ignored. */
-void node_forget_id(struct fs *fs, uint64_t nodeid, uint64_t lookup_count);
+void node_forget_id(struct node_table *nodes, uint64_t nodeid, uint64_t lookup_count);
 
 /* Detach a node. It stays until the kernel has forgotten it. Idempotent. */
-void node_detach(struct fs *fs, struct node *node);
+void node_detach(struct node_table *nodes, struct node *node);
 
 /* Changes of its znode are no longer raised on a former inode. Idempotent. */
-void node_leave_formers(struct fs *fs, struct node *node);
+void node_leave_formers(struct node_table *nodes, struct node *node);
 
 /* The node was renamed through this mount, and stands for path from now on. */
-void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid);
-
-/* Whether the file is unborn. It has no znode, but is found, listed and has attributes. */
-static inline bool node_is_unborn(const struct node *node)
-{
-	return node->file && node->file_ops->is_unborn(node);
-}
-
-/* The znode was deleted or created again elsewhere: later commits fail with ESTALE. */
-static inline void node_gone(struct node *node)
-{
-	if (node->file)
-		node->file_ops->gone(node);
-}
+void node_move(struct node_table *nodes, struct node *node, struct bytes path, zxid_t czxid);
 
 bool node_is_dir(const struct node *node);
 enum attrs_type node_type(const struct node *node);
 bool node_is_root(const struct node *node);
-/* Whether the kind of node shows a znode. */
 /* Whether the caller's process has created its znode, and nobody else has set the ACL since. */
 bool node_is_created_by(const struct node *node, const struct viewer *caller);
+/* Whether the kind of node shows a znode. */
 bool node_has_znode(const struct node *node);
-
-/* Whether a znode that is not shown as a directory is shown as a symbolic link. */
-bool node_shows_link(const struct znode *znode);
 
 /* The target of .zkfs/local. The result points into ret_target. */
 enum { NODE_LOCAL_SIZE_MAX = 80 };
@@ -312,6 +292,15 @@ void node_take_stat(struct node *node, const struct znode *znode);
  */
 void node_lend_attrs(struct node *node);
 
+/*
+ * A time that differs from others in the same millisecond by a count, in microseconds: where
+ * times are floating-point numbers, as in Python, nanoseconds are lost.
+ */
+struct timespec node_time_of(msec_t ms, uint32_t count);
+/* When the value or the names have changed last. dir is the entry of a directory, or NULL. */
+msec_t node_changed_ms(const struct znode *dir, const struct zk_stat *zk_stat,
+		       const struct attrs *stored);
+
 /* The stored attributes of a znode. If it has any, they get its present mtime, but no stamp. */
 struct attrs node_attrs_to_keep(const struct znode *znode, bool is_dir);
 
@@ -323,21 +312,5 @@ uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t 
 
 /* Whether the kernel holds the node or one below it, so that an inotify watch can be there. */
 bool node_is_live(const struct node *node);
-
-/*
- * Attributes, from what the cache and the open files know now, as the viewer sees
- * them (fs/file/view.h); and an entry, whose lifetimes are 0 unless watches keep the
- * attributes true (node_cache_timeout).
- */
-void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer,
-	       struct stat *ret_stat);
-void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
-		struct fuse_entry_param *ret_entry);
-
-/* How many seconds the kernel may cache names and attributes; 0 while not all see the same. */
-double node_cache_timeout(const struct fs *fs, const struct node *node);
-
-/* The kernel is about to get these attributes of the node. Returns how long it may cache them. */
-double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat);
 
 #endif

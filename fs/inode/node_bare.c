@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/core/fs.h"
+#include "fs/inode/forgotten.h"
 #include "fs/inode/node_impl.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
@@ -24,7 +24,6 @@ struct bare {
 	struct node_slot slot;
 	uint64_t nodeid;
 	uint64_t parent_nodeid;
-	uint64_t lookup_count;
 	uint64_t ino;
 	zxid_t czxid;
 	struct zk_stat stat;
@@ -56,51 +55,53 @@ static size_t bare_cost(bool has_extra, size_t path_size)
 	return mem_cost(bare_size(has_extra, path_size)) + (size_t)2 * MAP_BUCKET_COST;
 }
 
-static void bare_free(struct fs *fs, struct bare *bare)
+static void bare_free(struct node_table *nodes, struct bare *bare)
 {
-	fs->nodes.size -= bare_cost(bare->has_extra, bare->slot.by_key.key_size);
+	nodes->size -= bare_cost(bare->has_extra, bare->slot.by_key.key_size);
 	list_remove(&bare->slot.age);
 	if (bare->has_extra && bare->extra->znode)
-		znode_unuse(fs, bare->extra->znode);
+		znode_unuse(nodes->cache, bare->extra->znode);
 	free(bare);
 }
 
 /* The new slot takes the place of the old one in both tables. */
-static void replace_slot(struct fs *fs, struct node_slot *old, struct node_slot *slot,
+static void replace_slot(struct node_table *nodes, struct node_slot *old, struct node_slot *slot,
 			 const uint64_t *nodeid, const char *key)
 {
+	slot->lookup_count = old->lookup_count;
 	slot->child_count = old->child_count;
-	map_replace(&fs->nodes.by_id, &old->by_id, &slot->by_id, nodeid);
-	map_replace(&fs->nodes.by_key, &old->by_key, &slot->by_key, key);
+	map_replace(&nodes->by_id, &old->by_id, &slot->by_id, nodeid);
+	map_replace(&nodes->by_key, &old->by_key, &slot->by_key, key);
 }
 
 /* ---- from full to bare ---- */
 
 static bool fits(const struct node *node)
 {
-	bool has_leftovers = node->due.has || node->loses_setuid || node->lacks_writes ||
-			     node->remains || node->successor || node->is_replaced ||
-			     node->is_unlinked || node->is_misplaced || node->is_former ||
-			     node->stale_until || node->is_being_set || node->has_own_data;
+	bool has_leftovers =
+		node->open.due.has || node->open.loses_setuid || node->open.lacks_writes ||
+		node->events.remains || node->open.successor || node->open.is_replaced ||
+		node->names.is_unlinked || node->names.is_misplaced || node->events.is_former ||
+		node->events.stale_until || node->shown.is_being_set || node->events.has_own_data;
 
 	return node->attached && (node->kind == NODE_FILE || node->kind == NODE_DIR) &&
-	       !has_leftovers && !list_is_linked(&node->retype_link);
+	       !has_leftovers && !list_is_linked(&node->events.retype_link);
 }
 
 /* Whether the entry has something that the inode needs, and that no server can tell again. */
-static bool needs_entry(const struct fs *fs, const struct node *node)
+static bool needs_entry(struct node_table *nodes, const struct node *node)
 {
 	const struct znode *znode = node->znode;
 
 	/* The events after a reconnection, or all with one-shot watches, are found by comparing. */
-	if (fs->znodes.one_shot || (znode->children.count > 0 && fs->options->inotify))
+	if (nodes->cache->one_shot || (znode->children.count > 0 && nodes->cache->options->inotify))
 		return true;
 	/* Only an entry can be found by the hash in a notice (src/zk/rename_marker.h). */
-	return znode->stat.ephemeral_owner || znode->acl.refuses_notices ||
+	return znode->stat.ephemeral_owner || znode_refuses_notices(znode) ||
 	       znode_is_remembered(znode);
 }
 
-bool node_strip(struct fs *fs, struct node *node)
+void node_make_idle(struct node_table *nodes, struct node *node)
 {
 	size_t path_size = strlen(node->path);
 	bool keeps_entry, has_extra;
@@ -108,118 +109,99 @@ bool node_strip(struct fs *fs, struct node *node)
 	char *path;
 
 	ASSERT(node->hold_count == 0);
-	ASSERT(!list_is_linked(&node->cached_link));
-	if (!fits(node))
-		return false;
-	keeps_entry = needs_entry(fs, node);
+	ASSERT(!list_is_linked(&node->cached.link));
+	if (!fits(node)) {
+		list_append(&nodes->idle, &node->slot.age);
+		return;
+	}
+	keeps_entry = needs_entry(nodes, node);
 	has_extra = keeps_entry || !attrs_are_blank(&node->attrs) || node->creator.czxid ||
-		    node->listed_ms;
+		    node->names.listed_ms;
 	bare = mem_alloc(bare_size(has_extra, path_size));
 	*bare = (struct bare){
 		.slot.is_bare = true,
 		.nodeid = node->nodeid,
 		.parent_nodeid = node->parent_nodeid,
-		.lookup_count = node->lookup_count,
 		.ino = node->ino,
 		.czxid = node->czxid,
 		.stat = node->stat,
-		.shown_uid = node->shown.uid,
-		.shown_gid = node->shown.gid,
-		.shown_mode = (uint16_t)node->shown.mode,
-		.was_shown = node->shown.has != 0,
+		.shown_uid = node->shown.access.uid,
+		.shown_gid = node->shown.access.gid,
+		.shown_mode = (uint16_t)node->shown.access.mode,
+		.was_shown = node->shown.access.has != 0,
 		.is_dir = node->kind == NODE_DIR,
 		.is_link = node->is_link,
 		.is_empty_dir = node->is_empty_dir,
-		.is_claimed = node->is_claimed,
+		.is_claimed = node->names.is_claimed,
 		.has_extra = has_extra,
 	};
 	if (has_extra)
-		*bare->extra = (struct bare_extra){node->attrs, node->creator, node->listed_ms,
-						   keeps_entry ? node->znode : NULL};
+		*bare->extra =
+			(struct bare_extra){node->attrs, node->creator, node->names.listed_ms,
+					    keeps_entry ? node->znode : NULL};
 	path = memcpy(bare->extra + has_extra, node->path, path_size + 1);
-	fs->nodes.size += bare_cost(has_extra, path_size);
-	replace_slot(fs, &node->slot, &bare->slot, &bare->nodeid, path);
-	list_append(&fs->nodes.idle, &bare->slot.age);
+	nodes->size += bare_cost(has_extra, path_size);
+	replace_slot(nodes, &node->slot, &bare->slot, &bare->nodeid, path);
+	list_append(&nodes->idle, &bare->slot.age);
 	if (!keeps_entry)
-		znode_unuse(fs, node->znode);
-	node_free(fs, node);
-	return true;
+		znode_unuse(nodes->cache, node->znode);
+	node_free(nodes, node);
 }
 
 /* ---- from bare to full ---- */
 
-struct node *node_restore(struct fs *fs, struct node_slot *slot)
+struct node *node_restore(struct node_table *nodes, struct node_slot *slot)
 {
 	struct bare *bare = bare_of(slot);
 	struct bytes path = node_slot_path(slot);
-	struct node *node = node_alloc(fs, path);
+	struct node *node = node_alloc(nodes, path);
 	const struct zk_stat *newest;
 
 	node->nodeid = bare->nodeid;
 	node->parent_nodeid = bare->parent_nodeid;
-	node->lookup_count = bare->lookup_count;
 	node->ino = bare->ino;
 	node->czxid = bare->czxid;
 	node->kind = bare->is_dir ? NODE_DIR : NODE_FILE;
 	node->is_link = bare->is_link;
 	node->is_empty_dir = bare->is_empty_dir;
-	node->is_claimed = bare->is_claimed;
-	node->shown = (struct attrs){.has = bare->was_shown ? ATTRS_ACCESS : 0,
-				     .mode = bare->shown_mode,
-				     .uid = bare->shown_uid,
-				     .gid = bare->shown_gid};
-	node->shown_mzxid = bare->was_shown ? bare->stat.mzxid : 0;
+	node->names.is_claimed = bare->is_claimed;
+	node->shown.access = (struct attrs){.has = bare->was_shown ? ATTRS_ACCESS : 0,
+					    .mode = bare->shown_mode,
+					    .uid = bare->shown_uid,
+					    .gid = bare->shown_gid};
+	node->shown.mzxid = bare->was_shown ? bare->stat.mzxid : 0;
 	if (bare->has_extra) {
 		node->attrs = bare->extra->attrs;
 		node->creator = bare->extra->creator;
-		node->listed_ms = bare->extra->listed_ms;
+		node->names.listed_ms = bare->extra->listed_ms;
 	}
 	node->attached = true;
 	node->key = bytes_dup(path);
-	node->znode = znode_use(fs, path);
+	node->znode = znode_use(nodes->cache, path);
 	node_lend_attrs(node);
 	/* former_answered has not seen the answers that came meanwhile. */
 	newest = &node->znode->stat;
 	node->stat = newest->czxid == bare->stat.czxid && newest->mzxid > bare->stat.mzxid
 			     ? *newest
 			     : bare->stat;
-	replace_slot(fs, slot, &node->slot, &node->nodeid, node->key);
-	bare_free(fs, bare);
+	replace_slot(nodes, slot, &node->slot, &node->nodeid, node->key);
+	bare_free(nodes, bare);
 	return node;
 }
 
 /* ---- the end ---- */
 
-void node_free_bare(struct fs *fs, struct node_slot *slot)
+void node_free_bare(struct node_table *nodes, struct node_slot *slot)
 {
 	const struct bare *bare = bare_of(slot);
 
-	if (fs->on_forgetting)
-		fs->on_forgetting(fs, &(struct forgotten_node){
-					      .path = map_entry_key(&slot->by_key),
-					      .parent_nodeid = bare->parent_nodeid,
-					      .czxid = bare->czxid,
-					      .is_dir = bare->is_dir,
-					      .is_link = bare->is_link,
-					      .is_empty_dir = bare->is_empty_dir,
-				      });
-	map_remove(&fs->nodes.by_id, &slot->by_id);
-	map_remove(&fs->nodes.by_key, &slot->by_key);
-	node_leave_parent(fs, bare->parent_nodeid);
-	bare_free(fs, bare_of(slot));
-}
-
-bool node_bare_is_looked_up(const struct node_slot *slot)
-{
-	return bare_of(slot)->lookup_count > 0;
-}
-
-void node_forget_bare(struct fs *fs, struct node_slot *slot, uint64_t lookup_count)
-{
-	struct bare *bare = bare_of(slot);
-
-	ASSERT(lookup_count <= bare->lookup_count);
-	bare->lookup_count -= lookup_count;
-	if (bare->lookup_count == 0 && slot->child_count == 0)
-		node_free_bare(fs, slot);
+	forgotten_add(nodes, slot, bare->parent_nodeid,
+		      (struct forgotten){.czxid = bare->czxid,
+					 .is_dir = bare->is_dir,
+					 .is_link = bare->is_link,
+					 .is_empty_dir = bare->is_empty_dir});
+	map_remove(&nodes->by_id, &slot->by_id);
+	map_remove(&nodes->by_key, &slot->by_key);
+	node_leave_parent(nodes, bare->parent_nodeid);
+	bare_free(nodes, bare_of(slot));
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/times.h"
 #include "src/base/mem.h"
 
 /* ---- one predecessor ---- */

@@ -13,7 +13,6 @@
  * entries, and forgets the oldest beyond PREDECESSORS_SIZE_MAX bytes. The module reads no clock.
  */
 enum {
-	PREDECESSOR_AGE_MAX_MS = 5000,
 	PREDECESSOR_WAIT_MIN_MS = 100,
 	PREDECESSORS_SIZE_MAX = 2 << 20,
 };

@@ -1,6 +1,6 @@
 #include "fs/inode/retry.h"
 
-#include "fs/core/fs.h"
+#include "fs/inode/node.h"
 #include "src/zk/rename_marker.h"
 
 static struct retry_note *find(struct retries *retries, pid_t thread)

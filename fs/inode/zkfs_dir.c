@@ -3,8 +3,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/core/fs.h"
-
 const struct zkfs_entry zkfs_entries[] = {
 	{.name = "at", .type = S_IFDIR},
 	{.name = "events", .type = S_IFREG, .kind = NODE_EVENTS},
@@ -36,10 +34,4 @@ const struct zkfs_entry *zkfs_entry_of_kind(enum node_kind kind)
 off_t zkfs_file_size(void)
 {
 	return sysconf(_SC_PAGESIZE);
-}
-
-/* The kernel names the lock owner in each direct read. */
-bool zkfs_read_is_for_cache(const struct fuse_file_info *fi)
-{
-	return fi->lock_owner == 0;
 }

@@ -5,12 +5,10 @@
 
 #include "fs/inode/node.h"
 
-struct fuse_file_info;
-
 /*
  * The entries of .zkfs. Lookups, listings, modes and the choice of operations follow this table.
  * A new file needs a kind at the end of enum node_kind, a row in the table, and a case in
- * fs/names/virtual.c, for which the compiler asks.
+ * fs/virtual.c, for which the compiler asks.
  */
 struct zkfs_entry {
 	const char *name;
@@ -31,6 +29,5 @@ const struct zkfs_entry *zkfs_entry_of_kind(enum node_kind kind);
  * of sysfs do, and refuse a READ for the page cache with EINVAL. Programs then use read(2).
  */
 off_t zkfs_file_size(void);
-bool zkfs_read_is_for_cache(const struct fuse_file_info *fi);
 
 #endif

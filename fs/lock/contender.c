@@ -7,15 +7,15 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
-#include "fs/core/fs.h"
 #include "fs/file/file.h"
+#include "fs/request/timer.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
-#include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
@@ -25,23 +25,11 @@ enum { RETRY_MS = 200 };
 /* A reader that has just got its lock needs about five round trips to try an upgrade and unlock. */
 enum { GRACE_ROUND_TRIPS = 10, GRACE_MIN_MS = 20, GRACE_MAX_MS = 2000 };
 
-static void abandon_early_list(struct contender *contender)
+static void abandon(const struct contender *contender, uint64_t *id)
 {
-	if (contender->lists_early)
-		client_abandon(contender->fs->client, contender->early_id);
-	contender->lists_early = false;
-}
-
-static void abandon_verify(struct contender *contender)
-{
-	if (contender->verify_id)
-		client_abandon(contender->fs->client, contender->verify_id);
-	contender->verify_id = 0;
-}
-
-static void free_timer(uv_handle_t *timer)
-{
-	free(timer);
+	if (*id)
+		client_abandon(contender->fs->client, *id);
+	*id = 0;
 }
 
 static void end_grant(struct contender *contender, enum grant_state state)
@@ -64,10 +52,9 @@ void contender_release_grant(struct contender *contender, struct grant *grant)
 void contender_free(struct contender *contender)
 {
 	end_grant(contender, GRANT_LOST);
-	abandon_early_list(contender);
+	abandon(contender, &contender->early_id);
 	list_remove(&contender->link);
-	if (contender->grace)
-		uv_close((uv_handle_t *)contender->grace, free_timer);
+	timer_free(contender->grace);
 	free(contender->lock);
 	free(contender->path);
 	free(contender->predecessor);
@@ -93,7 +80,7 @@ void contender_end(struct contender *contender)
 		return;
 	}
 	contender->then = NULL;
-	abandon_verify(contender);
+	abandon(contender, &contender->verify_id);
 	/* A create under way decides what there is to remove. */
 	if (contender->state == CREATING && contender->is_asking) {
 		contender->may_wait = false;
@@ -104,7 +91,7 @@ void contender_end(struct contender *contender)
 		contender_act(contender);
 }
 
-void contender_fail(struct contender *contender, int error)
+static void contender_fail(struct contender *contender, int error)
 {
 	contender_tell(contender, error);
 	contender_end(contender);
@@ -112,22 +99,47 @@ void contender_fail(struct contender *contender, int error)
 
 /* ---- the client ---- */
 
+void contenders_retry(struct fs *fs)
+{
+	list_for_each_item_safe (&fs->locks.contenders->all, struct contender, contender) {
+		int failed = contender->failed;
+
+		contender->failed = 0;
+		if (failed)
+			contender_fail(contender, failed);
+		if (failed || contender->is_asking)
+			continue;
+		if (contender->state == WAITING)
+			contender->state = LOOKING;
+		contender_act(contender);
+	}
+}
+
+static void on_retry(uv_timer_t *timer)
+{
+	contenders_retry(((struct contenders *)timer->data)->fs);
+}
+
+static void retry_in(struct contender *contender, uint64_t ms)
+{
+	timer_start(&contender->fs->locks.contenders->retry, on_retry, ms);
+}
+
 static void submit(struct contender *contender, struct zk_request *request,
 		   zk_client_on_reply *on_reply)
 {
-	uint64_t id;
 	int error;
 
 	request->session_bound = request->skips_barrier = true;
 	contender->is_asking = true;
-	error = client_submit(contender->fs->client, request, on_reply, contender, &id);
+	error = fetch_submit(contender->fs, request, on_reply, contender, NULL);
 	if (!error)
 		return;
 	contender->is_asking = false;
 	if (error != -EAGAIN && contender->then)
 		contender->failed = error == -ESHUTDOWN ? EIO : -error;
 	/* Whoever has given up isn't told, but its znode must go as soon as there is a server. */
-	contender_retry_in(contender, contender->failed ? 0 : RETRY_MS);
+	retry_in(contender, contender->failed ? 0 : RETRY_MS);
 }
 
 /*
@@ -137,10 +149,10 @@ static void submit(struct contender *contender, struct zk_request *request,
 static void refresh_file(const struct contender *contender)
 {
 	struct bytes path = bytes_of_text(contender->lock);
-	const struct znode *znode = znode_peek(contender->fs, path);
+	const struct znode *znode = znode_peek(fs_cache(contender->fs), path);
 
 	if (znode && znode->stat.num_children <= 1)
-		znode_refresh(contender->fs, path, ZNODE_CHILDREN);
+		znode_refresh(fs_cache(contender->fs), path, ZNODE_CHILDREN);
 }
 
 /*
@@ -174,7 +186,7 @@ static void on_created(const struct zk_reply *reply, void *data)
 	if (!take_answer(contender, reply))
 		return;
 	if (reply->outcome == ZK_OUTCOME_UNKNOWN || !contender->then)
-		abandon_early_list(contender);
+		abandon(contender, &contender->early_id);
 	if (reply->outcome == ZK_OUTCOME_UNKNOWN) {
 		contender->is_uncertain = true;
 		contender->state = LOOKING;
@@ -182,8 +194,8 @@ static void on_created(const struct zk_reply *reply, void *data)
 		return;
 	}
 	if (reply->code == ZK_INVALIDACL && contender->grants_to_auth && contender->then) {
-		contender->fs->contenders->is_anonymous = true;
-		abandon_early_list(contender);
+		contender->fs->locks.contenders->is_anonymous = true;
+		abandon(contender, &contender->early_id);
 		contender_act(contender);
 		return;
 	}
@@ -199,7 +211,7 @@ static void on_created(const struct zk_reply *reply, void *data)
 	contender->path = bytes_dup(created.path);
 	contender->czxid = created.stat.czxid;
 	contender->state = contender->then ? LOOKING : ENDING;
-	if (contender->lists_early)
+	if (contender->early_id)
 		contender->is_asking = true;
 	else
 		contender_act(contender);
@@ -212,10 +224,12 @@ static void on_early_list(const struct zk_reply *reply, void *data)
 	struct contender *contender = data;
 
 	if (contender->state == CREATING) {
-		abandon_early_list(contender); /* it has overtaken the answer to the create */
+		abandon(contender,
+			&contender->early_id); /* it has overtaken the answer to the create */
 		return;
 	}
-	contender->lists_early = reply->outcome == ZK_OUTCOME_LATE;
+	if (reply->outcome != ZK_OUTCOME_LATE)
+		contender->early_id = 0;
 	on_list(reply, contender);
 }
 
@@ -226,8 +240,8 @@ static void send_early_list(struct contender *contender)
 
 	zk_request_get_children2(&request, bytes_of_text(contender->lock), false);
 	request.session_bound = true;
-	contender->lists_early = client_submit(contender->fs->client, &request, on_early_list,
-					       contender, &contender->early_id) == 0;
+	/* After a failure, the list follows the answer. */
+	(void)fetch_submit(contender->fs, &request, on_early_list, contender, &contender->early_id);
 }
 
 /* An ip entry is assumed to cover this machine. If it does not, commits fail with EACCES. */
@@ -252,7 +266,7 @@ static struct zk_acls choose_acls(struct contender *contender, struct buf *memor
 
 	if (lets_creator_read(acls))
 		return *acls;
-	contender->grants_to_auth = !contender->fs->contenders->is_anonymous;
+	contender->grants_to_auth = !contender->fs->locks.contenders->is_anonymous;
 	buf_append(memory, acls->encoded.data, bytes_size(acls->encoded));
 	zk_acl_write(memory, contender->grants_to_auth ? &auth : &world);
 	return (struct zk_acls){acls->count + 1, buf_bytes(memory)};
@@ -345,7 +359,7 @@ static struct found find(const struct contender *contender, const struct jute_st
 static void hold(struct contender *contender)
 {
 	contender->state = HELD;
-	contender->must_verify = !contender->fs->znodes.watched || contender->czxid == 0;
+	contender->must_verify = !contender->fs->cache->watched || contender->czxid == 0;
 	contender_act(contender);
 	contender_tell(contender, 0);
 }
@@ -369,15 +383,11 @@ static void on_grace_over(uv_timer_t *timer)
 /* The time that the create and the first list have taken stands for a round trip. */
 static void begin_grace(struct contender *contender)
 {
-	struct loop *loop = contender->fs->loop;
-	msec_t trip_ms = loop_now_ms(loop) - contender->begun_ms;
+	msec_t trip_ms = loop_now_ms(contender->fs->loop) - contender->begun_ms;
 	msec_t grace_ms = number_min(GRACE_MIN_MS + GRACE_ROUND_TRIPS * trip_ms, GRACE_MAX_MS);
 
-	contender->grace = mem_alloc(sizeof(*contender->grace));
-	/* Both calls fail only for a closed handle or without a callback. */
-	(void)uv_timer_init(&loop->uv, contender->grace);
-	contender->grace->data = contender;
-	(void)uv_timer_start(contender->grace, on_grace_over, (uint64_t)grace_ms, 0);
+	contender->grace = timer_new(contender->fs, contender);
+	timer_start(contender->grace, on_grace_over, (uint64_t)grace_ms);
 }
 
 static void take_list(struct contender *contender, const struct jute_strings *names)
@@ -421,16 +431,10 @@ static void on_list(const struct zk_reply *reply, void *data)
 {
 	struct contender *contender = data;
 	struct zk_get_children2_response list;
-	struct jute_reader body = reply->body;
-	int error;
+	int error = reply_children(reply, &list);
 
 	if (!take_answer(contender, reply))
 		return;
-	error = reply_errno(reply);
-	if (!error) {
-		zk_get_children2_response_read(&body, &list);
-		error = body.error ? EIO : 0;
-	}
 	if (contender->state == ENDING)
 		contender_act(contender); /* it was given up meanwhile */
 	else if (!error)
@@ -440,7 +444,7 @@ static void on_list(const struct zk_reply *reply, void *data)
 	else if (reply->outcome == ZK_OUTCOME_REPLIED)
 		contender_free(contender); /* the file is gone, and so all in it */
 	else
-		contender_retry_in(contender, RETRY_MS);
+		retry_in(contender, RETRY_MS);
 }
 
 static void send_list(struct contender *contender)
@@ -487,7 +491,7 @@ static void on_watched(const struct zk_reply *reply, void *data)
 		contender_end(contender);
 	} else if (reply->code == ZK_NOAUTH) {
 		/* No watch tells of a znode that this session may not read. */
-		contender_retry_in(contender, RETRY_MS);
+		retry_in(contender, RETRY_MS);
 	} else if (reply_errno(reply) || contender->must_look_again) {
 		contender->must_look_again = false;
 		contender->state = LOOKING;
@@ -501,7 +505,7 @@ static void wait(struct contender *contender)
 
 	/* getData: of a missing znode, exists would leave a watch for ever. */
 	zk_request_get_data(&request, bytes_of_text(contender->predecessor),
-			    contender->fs->znodes.one_shot);
+			    contender->fs->cache->one_shot);
 	submit(contender, &request, on_watched);
 }
 
@@ -511,37 +515,29 @@ void contender_take_deletion(struct contender *contender)
 {
 	struct fs *fs = contender->fs;
 
-	if (contender->is_unlinking || contender->is_unlinked || fs->closing)
+	if (contender->is_unlinking || contender->is_unlinked || fs->ending.closing)
 		return;
 	contender->is_lost = true;
-	fs->contenders->on_lost(fs, "its znode was deleted");
-}
-
-static void take_czxid(struct contender *contender, struct jute_reader body)
-{
-	struct zk_get_data_response response;
-
-	zk_get_data_response_read(&body, &response);
-	if (!body.error)
-		contender->czxid = response.stat.czxid;
+	fs->handoff.has_lost_lock = true;
 }
 
 static void on_verified(const struct zk_reply *reply, void *data)
 {
 	struct contender *contender = data;
+	struct zk_get_data_response response;
 
 	if (reply->outcome == ZK_OUTCOME_LATE)
 		return;
 	contender->verify_id = 0;
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		return; /* the next connection verifies it */
-	if (reply->code == ZK_OK) {
-		take_czxid(contender, reply->body);
+	if (reply_data(reply, &response) == 0) {
+		contender->czxid = response.stat.czxid;
 	} else if (reply->code == ZK_NONODE) {
 		contender_take_deletion(contender);
 	} else if (reply->code == ZK_THROTTLEDOP) {
 		contender->must_verify = true;
-		contender_retry_in(contender, RETRY_MS);
+		retry_in(contender, RETRY_MS);
 	}
 }
 
@@ -552,13 +548,13 @@ void contender_verify(struct contender *contender)
 
 	if (!contender->must_verify || contender->is_lost || contender->is_unlinked)
 		return;
-	abandon_verify(contender);
-	zk_request_get_data(&request, contender_path(contender), !fs->znodes.watched);
+	abandon(contender, &contender->verify_id);
+	zk_request_get_data(&request, contender_path(contender), !fs->cache->watched);
 	request.session_bound = true;
-	if (client_submit(fs->client, &request, on_verified, contender, &contender->verify_id) == 0)
+	if (fetch_submit(fs, &request, on_verified, contender, &contender->verify_id) == 0)
 		contender->must_verify = false;
 	else
-		contender_retry_in(contender, RETRY_MS);
+		retry_in(contender, RETRY_MS);
 }
 
 /* ---- ENDING ---- */
@@ -573,7 +569,7 @@ static void on_deleted(const struct zk_reply *reply, void *data)
 	if (reply->outcome == ZK_OUTCOME_UNKNOWN || reply->outcome == ZK_OUTCOME_RESOLVED)
 		end_grant(contender, GRANT_RELEASED);
 	if (reply->outcome != ZK_OUTCOME_REPLIED || reply->code == ZK_THROTTLEDOP) {
-		contender_retry_in(contender, RETRY_MS);
+		retry_in(contender, RETRY_MS);
 		return;
 	}
 	end_grant(contender, reply->code == ZK_NONODE ? GRANT_LOST : GRANT_RELEASED);
@@ -652,8 +648,7 @@ struct contender *contender_new(struct fs *fs, const struct contest *contest,
 	contender->then = then;
 	contender->data = data;
 	make_id(contender);
-	list_init(&contender->link);
-	list_append(&fs->contenders->all, &contender->link);
+	list_append(&fs->locks.contenders->all, &contender->link);
 	send_create(contender);
 	return contender;
 }
@@ -663,36 +658,11 @@ struct bytes contender_path(const struct contender *contender)
 	return bytes_of_text(contender->path);
 }
 
-int64_t contender_token(const struct contender *contender)
-{
-	return contender->czxid;
-}
-
 struct contender *contender_share(struct contender *contender)
 {
 	ASSERT(contender->state == HELD);
 	contender->sharer_count++;
 	return contender;
-}
-
-bool contender_is_exclusive(const struct contender *contender)
-{
-	return contender->exclusive;
-}
-
-bool contender_is_held(const struct contender *contender)
-{
-	return contender->state == HELD;
-}
-
-bool contender_is_lost(const struct contender *contender)
-{
-	return contender->is_lost;
-}
-
-bool contender_is_unlinked(const struct contender *contender)
-{
-	return contender->is_unlinked;
 }
 
 void contender_add_delete(struct contender *contender, struct zk_request *request)

@@ -1,8 +1,6 @@
 #ifndef FS_CONTENDER_H
 #define FS_CONTENDER_H
 
-#include <stdint.h>
-
 #include "src/base/bytes.h"
 
 struct contender_name;
@@ -37,9 +35,8 @@ struct zk_request;
 struct contenders;
 struct contender;
 
-/* Some contenders that were held have become contender_is_lost. Each still needs contender_end. */
-typedef void (*contenders_lost_fn)(struct fs *fs, const char *why);
-struct contenders *contenders_new(struct fs *fs, contenders_lost_fn on_lost);
+/* A held contender that is lost still needs contender_end: see lock_end_lost. */
+struct contenders *contenders_new(struct fs *fs);
 /* Call it after the client is gone. */
 void contenders_free(struct contenders *contenders);
 
@@ -75,11 +72,6 @@ void contender_release_grant(struct contender *contender, struct grant *grant);
 
 /* The znode of one that is held. */
 struct bytes contender_path(const struct contender *contender);
-/* The fencing token is that znode's czxid. After a lost reply it is 0 for one round trip. */
-int64_t contender_token(const struct contender *contender);
-bool contender_is_exclusive(const struct contender *contender);
-bool contender_is_held(const struct contender *contender); /* also if it is lost */
-bool contender_is_lost(const struct contender *contender);
 
 /*
  * The holder deletes the znode together with the locked file, in this multi. That is no loss.
@@ -87,7 +79,6 @@ bool contender_is_lost(const struct contender *contender);
  */
 void contender_add_delete(struct contender *contender, struct zk_request *request);
 void contenders_end_deletes(struct fs *fs, struct bytes path, bool succeeded);
-bool contender_is_unlinked(const struct contender *contender);
 
 /* Whether anybody's contender has to wait for another of these names. */
 bool contender_waits(const struct contender_name *contender, const struct jute_strings *names);

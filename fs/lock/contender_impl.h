@@ -4,7 +4,6 @@
 #include "fs/base/grant.h"
 #include "fs/core/fs.h"
 #include "fs/lock/contender.h"
-#include "src/client/client.h"
 
 enum { CONTENDER_ID_SIZE = 16 };
 
@@ -13,7 +12,6 @@ enum contender_state { CREATING, LOOKING, WAITING, HELD, ENDING };
 struct contenders {
 	struct fs *fs;
 	struct list all;
-	contenders_lost_fn on_lost;
 	bool is_anonymous; /* the server has refused an ACL with the scheme auth */
 	uv_timer_t retry;  /* for what could not be sent, or was without effect */
 };
@@ -24,27 +22,26 @@ struct contender {
 	enum contender_state state;
 	char *lock; /* the znode that it contends for */
 	char id[2 * CONTENDER_ID_SIZE + 1];
-	char *path;            /* its own znode's; NULL until that is known */
-	zxid_t czxid;          /* of that znode; 0 until it is known */
+	char *path;   /* its own znode's; NULL until that is known */
+	zxid_t czxid; /* of that znode: the fencing token. A lost reply delays it by a round trip */
 	char *predecessor;     /* WAITING */
 	char *beside;          /* the name of the contender that it passes over, or NULL */
 	unsigned sharer_count; /* users beyond the first */
 	bool exclusive;
 	bool may_wait;
-	msec_t begun_ms;   /* loop time */
-	uv_timer_t *grace; /* ends the wait of an upgrade that may not wait; or NULL */
-	bool is_asking;    /* a request is in flight */
-	bool lists_early;  /* so is the list that went out with the create */
-	uint64_t early_id;
+	msec_t begun_ms;      /* loop time */
+	uv_timer_t *grace;    /* ends the wait of an upgrade that may not wait; or NULL */
+	bool is_asking;       /* a request is in flight */
+	uint64_t early_id;    /* of the list that went out with the create and is in flight, or 0 */
 	bool is_uncertain;    /* the answer to the create was lost */
 	bool must_look_again; /* the predecessor ended while a request was in flight */
 	bool grants_to_auth;  /* its create has added an entry with the scheme auth */
 	/* HELD: */
-	bool must_verify;   /* the deletion of its znode could go unnoticed */
-	uint64_t verify_id; /* of the read of its znode that is in flight, or 0 */
-	bool is_unlinking;  /* its holder is deleting it together with the file */
-	bool is_unlinked;   /* that has succeeded */
-	bool is_lost;
+	bool must_verify;    /* the deletion of its znode could go unnoticed */
+	uint64_t verify_id;  /* of the read of its znode that is in flight, or 0 */
+	bool is_unlinking;   /* its holder is deleting it together with the file */
+	bool is_unlinked;    /* that has succeeded */
+	bool is_lost;        /* the state stays HELD */
 	struct grant *grant; /* ENDING: held, and GRANT_RELEASING; or NULL */
 	int failed;          /* an errno to tell when the timer runs */
 	char *who;
@@ -56,16 +53,13 @@ struct contender {
 
 void contender_free(struct contender *contender);
 void contender_tell(struct contender *contender, int error);
-void contender_fail(struct contender *contender, int error);
 /* Do what the state asks for. Nothing is in flight. It may free the contender. */
 void contender_act(struct contender *contender);
 /* Read its znode, and watch it unless the recursive watch does. Nothing waits for the answer. */
 void contender_verify(struct contender *contender);
 /* This may free any contender. Closing the session deletes the znodes too, which is no loss. */
 void contender_take_deletion(struct contender *contender);
-
-/* ---- contenders.c ---- */
-
-void contender_retry_in(struct contender *contender, uint64_t ms);
+/* Let each contender do what it could not send before. */
+void contenders_retry(struct fs *fs);
 
 #endif

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <limits.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "fs/base/reply.h"
@@ -16,6 +15,7 @@
 #include "fs/file/settle.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock_impl.h"
+#include "fs/request/timer.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -24,9 +24,7 @@ static void contend_queued(struct file *file);
 
 static struct lock *find_in_state(const struct file *file, enum lock_state state)
 {
-	list_for_each (&file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&file->locks, struct lock, lock) {
 		/* The analyzer doesn't see that a lock leaves the list before it is freed. */
 		if (lock->state == state) /* NOLINT(clang-analyzer-unix.Malloc) */
 			return lock;
@@ -36,9 +34,7 @@ static struct lock *find_in_state(const struct file *file, enum lock_state state
 
 static struct lock *find_held(const struct file *file, struct lock_owner owner)
 {
-	list_for_each (&file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&file->locks, struct lock, lock) {
 		if (lock_is_owned_by(lock, owner) && lock_is_held(lock))
 			return lock;
 	}
@@ -47,9 +43,7 @@ static struct lock *find_held(const struct file *file, struct lock_owner owner)
 
 static struct lock *find_awaited(const struct file *file, struct lock_owner owner)
 {
-	list_for_each (&file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&file->locks, struct lock, lock) {
 		if (lock_is_owned_by(lock, owner) &&
 		    (lock->parking || !list_is_empty(&lock->callers)))
 			return lock;
@@ -62,31 +56,17 @@ static void update_fence(struct handle *handle)
 {
 	const struct contender *strongest = NULL;
 
-	list_for_each (&handle->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&handle->file->locks, const struct lock, lock) {
 		if (lock->handle == handle && lock->state >= LOCK_HELD &&
-		    (!strongest || contender_is_exclusive(lock->contender)))
+		    (!strongest || lock->contender->exclusive))
 			strongest = lock->contender;
 	}
 	fence_set(handle, strongest ? contender_path(strongest).data : NULL);
 }
 
-/*
- * The kernel's limit for a request has ended the wait for a lock. That keeps its place among the
- * contenders for this long, so that its owner can ask again. It ends if its turn comes first.
- */
-enum { PARKING_MS = 1000 };
-
-struct parking {
-	uv_timer_t timer;
-	struct lock *lock;
-};
-
 static void unpark(struct lock *lock)
 {
-	if (lock->parking)
-		uv_close((uv_handle_t *)&lock->parking->timer, loop_free_data);
+	timer_free(lock->parking);
 	lock->parking = NULL;
 }
 
@@ -118,27 +98,20 @@ static void limit_wait(struct request *request)
 {
 	const struct fs *fs = request->fs;
 
-	request_wait_at_most(request, fs->session_live || fs->options->hard
+	request_wait_at_most(request, fs->session.is_live || fs->options->hard
 					      ? UINT64_MAX
 					      : (uint64_t)fs->options->timeout_ms);
 }
 
 static void on_parked_too_long(uv_timer_t *timer)
 {
-	struct parking *parking = timer->data;
-
-	end(parking->lock);
+	end(timer->data);
 }
 
 static void park(struct lock *lock)
 {
-	struct parking *parking = lock->parking = mem_alloc(sizeof(*parking));
-
-	parking->lock = lock;
-	/* Both calls fail only for a closed handle or without a callback. */
-	(void)uv_timer_init(&lock->handle->file->fs->loop->uv, &parking->timer);
-	parking->timer.data = parking;
-	(void)uv_timer_start(&parking->timer, on_parked_too_long, PARKING_MS, 0);
+	lock->parking = timer_new(lock->handle->file->fs, lock);
+	timer_start(lock->parking, on_parked_too_long, PARKING_MS);
 }
 
 static struct request *caller_end(struct caller *caller)
@@ -214,9 +187,7 @@ static void lose_handle(struct handle *handle, const char *why)
 {
 	handle_hold(handle);
 	handle->lost = true;
-	list_for_each_safe (&handle->file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item_safe (&handle->file->locks, struct lock, lock) {
 		if (lock->handle != handle || lock->state < LOCK_HELD || lock->is_lost)
 			continue;
 		report_loss(lock, why);
@@ -231,11 +202,8 @@ static void lose_handle(struct handle *handle, const char *why)
 
 static struct lock *find_newly_lost(const struct file *file)
 {
-	list_for_each (&file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
-		if (lock->state >= LOCK_HELD && !lock->is_lost &&
-		    contender_is_lost(lock->contender))
+	list_for_each_item (&file->locks, struct lock, lock) {
+		if (lock->state >= LOCK_HELD && !lock->is_lost && lock->contender->is_lost)
 			return lock;
 	}
 	return NULL;
@@ -246,9 +214,7 @@ void lock_end_lost(struct fs *fs, const char *why)
 	struct file *held = NULL;
 
 	/* A failed commit can free any file, so the loop holds one until it holds the next. */
-	list_for_each (&fs->files->all, at) {
-		struct file *file = list_item(at, struct file, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
 		if (!find_newly_lost(file))
 			continue;
 		file_hold(file);
@@ -301,7 +267,7 @@ static void on_committed(void *data, int error)
 	end(releasing->lock);
 	if (!request) {
 		free(releasing);
-	} else if (request->answered || !file->fs->session_live) {
+	} else if (request->answered || !file->fs->session.is_live) {
 		on_released(request, NULL, releasing);
 	} else {
 		/* A session is answered in order, so by then the lock is free for all mounts. */
@@ -316,8 +282,7 @@ static void settle_process(struct file *file, pid_t process, struct join *join)
 {
 	if (process == 0)
 		return;
-	join_wait(join);
-	file_react(file, ON_UNLOCK, process, join_done, join);
+	file_react(file, ON_UNLOCK, process, join_done, join_wait(join));
 }
 
 /* Commit what was written under a lock, end it, and answer. request and flush may be NULL. */
@@ -336,10 +301,8 @@ static void release(struct lock *lock, struct request *request, const struct fus
 	}
 	lock->state = LOCK_RELEASING;
 	lock->handle->lock_count--;
-	join_wait(join);
-	handle_commit(lock->handle, join_done, join);
-	join_wait(join);
-	file_before_sync(lock->handle->file->fs, join_done, join);
+	handle_commit(lock->handle, join_done, join_wait(join));
+	file_before_sync(lock->handle->file->fs, join_done, join_wait(join));
 	settle_process(lock->handle->file, lock->process, join);
 	if (lock->opener != lock->process)
 		settle_process(lock->handle->file, lock->opener, join);
@@ -363,9 +326,7 @@ void lock_flush(struct request *request, struct fuse_file_info *fi)
 
 static struct lock *find_of_handle(const struct handle *handle)
 {
-	list_for_each (&handle->file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&handle->file->locks, struct lock, lock) {
 		if (lock->handle == handle && lock->state == LOCK_HELD)
 			return lock;
 	}
@@ -384,9 +345,7 @@ void lock_release(const struct fuse_file_info *fi)
 /* Two open file descriptions exclude each other, in one process, too. */
 static bool has_rival_at(const struct lock *lock, const struct contender *contender)
 {
-	list_for_each (&lock->handle->file->locks, at) {
-		const struct lock *other = list_item(at, struct lock, link);
-
+	list_for_each_item (&lock->handle->file->locks, const struct lock, other) {
 		if (other->contender == contender &&
 		    other->owner.is_flock == lock->owner.is_flock &&
 		    other->owner.id != lock->owner.id)
@@ -401,11 +360,10 @@ static bool has_rival_at(const struct lock *lock, const struct contender *conten
  */
 static struct contender *find_own(const struct lock *lock, bool exclusive)
 {
-	list_for_each (&lock->handle->file->locks, at) {
-		const struct lock *other = list_item(at, struct lock, link);
+	list_for_each_item (&lock->handle->file->locks, const struct lock, other) {
 		bool is_of_process = other->process && other->process == lock->process;
 
-		if (lock_is_held(other) && contender_is_exclusive(other->contender) == exclusive &&
+		if (lock_is_held(other) && other->contender->exclusive == exclusive &&
 		    (lock_is_owned_by(other, lock->owner) ||
 		     (is_of_process && !has_rival_at(lock, other->contender))))
 			return other->contender;
@@ -422,22 +380,22 @@ static void grant(void *data, int error)
 	struct lock *converted = find_held(file, lock->owner);
 
 	/* The refresh has waited for a server, and the session may have expired meanwhile. */
-	if (file->fs->lacks_quorum)
+	if (file->fs->outage.lacks_quorum)
 		error = EROFS;
-	if (file->fs->closing)
+	if (file->fs->ending.closing)
 		error = EIO;
-	if (give_up(lock, lock->handle->lost || contender_is_lost(lock->contender) ? EIO : error))
+	if (give_up(lock, lock->handle->lost || lock->contender->is_lost ? EIO : error))
 		return;
 	lock->state = LOCK_HELD;
 	lock->since_ms = msec_wall();
 	lock->handle->lock_count++;
-	if (lock->ranges.exclusive && !contender_is_unlinked(lock->contender))
+	if (lock->ranges.exclusive && !lock->contender->is_unlinked)
 		lock->scope = scope_new(lock->handle, lock->owner, lock->process,
 					contender_path(lock->contender));
 	update_fence(lock->handle);
 	handle_changed(lock->handle);
 	/* The last holder may have created names that no event reports. */
-	znode_end_recent(file->fs);
+	znode_end_recent(file->fs->cache);
 	/* lseek(SEEK_END) goes by the size that the kernel has cached. */
 	inval_inode(file->fs, file->node->nodeid);
 	if (converted)
@@ -494,8 +452,8 @@ static void contend(struct lock *lock)
 	};
 	char *who;
 
-	if (give_up(lock, file->fs->closing ? EIO : 0) ||
-	    give_up(lock, file->node->attached || file->node->former_of ? 0 : ESTALE))
+	if (give_up(lock, file->fs->ending.closing ? EIO : 0) ||
+	    give_up(lock, file->node->attached || file->node->events.former_of ? 0 : ESTALE))
 		return;
 	if (own) {
 		lock->contender = contender_share(own);
@@ -508,7 +466,7 @@ static void contend(struct lock *lock)
 	free(who);
 	/* The contender outdates the file's Stat, which the grant needs for a writer. */
 	if (lock->handle->writable)
-		znode_refresh(file->fs, contest.path, ZNODE_DATA);
+		znode_refresh(fs_cache(file->fs), contest.path, ZNODE_DATA);
 }
 
 /* Releases go first: close(2) doesn't wait for them, and LOCK_NB behind it has to succeed. */
@@ -539,7 +497,7 @@ static void take(struct request *request, struct handle *handle, const struct lo
 	struct lock *lock = mem_alloc(sizeof(*lock));
 
 	*lock = (struct lock){
-		.handle = handle,
+		.handle = handle_hold(handle),
 		.state = LOCK_SETTLING,
 		.owner = call->owner,
 		.ranges = ranges,
@@ -548,7 +506,6 @@ static void take(struct request *request, struct handle *handle, const struct lo
 		.process = process_group_of_thread(request->caller.thread),
 		.opener = handle->viewer.process,
 	};
-	handle_hold(handle);
 	list_init(&lock->callers);
 	list_append(&file->locks, &lock->link);
 	add_caller(lock, request);
@@ -559,14 +516,12 @@ static void take(struct request *request, struct handle *handle, const struct lo
 
 static void on_synced(struct request *request, const struct zk_reply *reply, void *data)
 {
-	(void)data;
 	if (reply_errno(reply))
 		request_reply_error(request, reply_errno(reply));
 }
 
 static void on_confirmed(struct request *request, const struct zk_reply *reply, void *data)
 {
-	(void)data;
 	request_reply_error(request, reply->code == ZK_NONODE ? EIO : reply_errno(reply));
 }
 
@@ -590,6 +545,43 @@ static void confirm(struct request *request, const struct lock *lock)
 	request_submit(request, &sync, on_synced, NULL);
 	request_submit(request, &exists, on_confirmed, NULL);
 	request_drop(request);
+}
+
+/* ---- ranges ---- */
+
+enum { PENDING_BYTE = 0x40000000, READERS_SIZE = 510 };
+
+unsigned lock_range_of(off_t start, off_t length)
+{
+	if (start == 0 && length == 0)
+		return LOCK_RANGE_WHOLE;
+	if (start == PENDING_BYTE && length == 1)
+		return LOCK_RANGE_PENDING;
+	if (start == PENDING_BYTE && length == 2)
+		return LOCK_RANGE_PENDING | LOCK_RANGE_RESERVED;
+	if (start == PENDING_BYTE + 1 && length == 1)
+		return LOCK_RANGE_RESERVED;
+	if (start == PENDING_BYTE + 2 && length == READERS_SIZE)
+		return LOCK_RANGE_READERS;
+	return 0;
+}
+
+struct lock_ranges lock_ranges_set(struct lock_ranges ranges, unsigned range, enum lock_type type)
+{
+	ranges.locked &= ~range;
+	ranges.exclusive &= ~range;
+	if (type != LOCK_TYPE_NONE)
+		ranges.locked |= range;
+	if (type == LOCK_TYPE_EXCLUSIVE)
+		ranges.exclusive |= range;
+	return ranges;
+}
+
+enum lock_type lock_ranges_type(struct lock_ranges ranges)
+{
+	if (ranges.exclusive)
+		return LOCK_TYPE_EXCLUSIVE;
+	return ranges.locked ? LOCK_TYPE_SHARED : LOCK_TYPE_NONE;
 }
 
 /* ---- the system calls ---- */
@@ -651,9 +643,7 @@ void lock_set(struct request *request, struct fuse_file_info *fi, const struct l
 
 void lock_connection_changed(struct fs *fs)
 {
-	list_for_each (&fs->files->all, at) {
-		struct file *file = list_item(at, struct file, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
 		list_for_each (&file->locks, link) {
 			struct lock *lock = list_item(link, struct lock, link);
 
@@ -665,10 +655,8 @@ void lock_connection_changed(struct fs *fs)
 
 static struct lock *find_unleased(const struct fs *fs)
 {
-	list_for_each (&fs->files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->locks, link) {
-			struct lock *lock = list_item(link, struct lock, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
+		list_for_each_item (&file->locks, struct lock, lock) {
 			/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): as in find_in_state */
 			if (lock->state == LOCK_CONTENDING ||
 			    (lock_is_held(lock) && !lock_handle_is_leased(lock->handle)))
@@ -690,9 +678,7 @@ void lock_end_unleased(struct fs *fs)
 
 bool lock_any_in_transit(const struct fs *fs)
 {
-	list_for_each (&fs->files->all, at) {
-		const struct file *file = list_item(at, struct file, link);
-
+	list_for_each_item (&fs->files->all, const struct file, file) {
 		if (find_in_state(file, LOCK_REFRESHING) || find_in_state(file, LOCK_RELEASING))
 			return true;
 	}
@@ -702,9 +688,7 @@ bool lock_any_in_transit(const struct fs *fs)
 void lock_free_all(struct fs *fs)
 {
 	scopes_free(fs);
-	list_for_each (&fs->files->all, at) {
-		struct file *file = list_item(at, struct file, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
 		list_for_each_safe (&file->locks, link) {
 			unpark(list_item(link, struct lock, link));
 			list_remove(link);

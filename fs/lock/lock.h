@@ -1,12 +1,12 @@
 #ifndef FS_LOCK_H
 #define FS_LOCK_H
 
-#include "fs/core/fs.h"
-#include "fs/lock/lock_range.h"
 #include "fs/request/request.h"
 
+#include <sys/types.h>
+
 /*
- * Locks: flock(2), and fcntl(2) locks (fs/lock/lock_range.h), hold cluster-wide. Each is a
+ * Locks: flock(2) and fcntl(2) locks hold cluster-wide. Each is a
  * contender of its own (fs/lock/contender.h), so those of one mount exclude each other
  * as those of several do.
  *
@@ -21,11 +21,45 @@
  *  4. A lock ends with the close of its descriptor, and with its process. It is lost when the
  *     session expires or another client deletes its znode. Its handle then loses all its locks,
  *     and gives EIO. So does every change in the scope of an exclusive lock (fs/lock/scope.h).
- *     Until the mount hears of the loss, the server refuses them (fs/request/checks.h).
+ *     Until the mount hears of the loss, the server refuses them (fs/core/checks.h).
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
  *  6. A lock is leased once its holder has asked how long it is certainly held. The mount keeps
  *     that promise: it doesn't remove the file, and doesn't close the session (fs/session/ending.h).
  */
+
+/*
+ * The ranges of a file that can be locked: the whole, and the three by which SQLite locks a
+ * database. Those lie at 1 GiB, far behind any value.
+ *
+ * ZooKeeper's recipe knows no ranges, so an owner has the whole file, by the strongest type that
+ * it has of any range. That is right for SQLite, whose ranges all stand for the whole database.
+ * Programs that lock records count on holding different ones at once, and are refused.
+ */
+enum lock_type { LOCK_TYPE_NONE, LOCK_TYPE_SHARED, LOCK_TYPE_EXCLUSIVE };
+
+enum {
+	LOCK_RANGE_PENDING = 1 << 0,
+	LOCK_RANGE_RESERVED = 1 << 1,
+	LOCK_RANGE_READERS = 1 << 2,
+	LOCK_RANGE_REST = 1 << 3,
+	LOCK_RANGE_WHOLE = (1 << 4) - 1,
+};
+
+/* What one owner has, as sets of LOCK_RANGE_*. */
+struct lock_ranges {
+	unsigned locked;
+	unsigned exclusive; /* a part of locked */
+};
+
+/* The set that fcntl(2) means by start and length; 0 if it can't be locked. */
+unsigned lock_range_of(off_t start, off_t length);
+
+/* What an owner has after it has set that range to that type. */
+struct lock_ranges lock_ranges_set(struct lock_ranges ranges, unsigned range, enum lock_type type);
+
+/* The lock of the whole file that stands for them. */
+enum lock_type lock_ranges_type(struct lock_ranges ranges);
+
 struct lock_owner {
 	bool is_flock;
 	uint64_t id; /* flock: the handle; fcntl: fi->lock_owner */
@@ -84,7 +118,7 @@ void lock_end_unleased(struct fs *fs);
 /* Whether a lock that is not granted yet, or is being released, may have a znode. */
 bool lock_any_in_transit(const struct fs *fs);
 
-/* A contenders_lost_fn: log and end the locks whose contenders are lost. */
+/* Log and end the locks whose contenders are lost. */
 void lock_end_lost(struct fs *fs, const char *why);
 
 /* The connection is lost, or back: how long callers wait depends on it. */

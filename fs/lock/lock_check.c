@@ -9,8 +9,8 @@ static void check_state(const struct lock *lock)
 	ASSERT((lock->ranges.exclusive & ~lock->ranges.locked) == 0);
 	ASSERT((lock->contender != NULL) == (lock->state >= LOCK_CONTENDING));
 	if (lock->contender) {
-		ASSERT(contender_is_held(lock->contender) == (lock->state > LOCK_CONTENDING));
-		ASSERT(!lock->ranges.exclusive || contender_is_exclusive(lock->contender));
+		ASSERT((lock->contender->state == HELD) == (lock->state > LOCK_CONTENDING));
+		ASSERT(!lock->ranges.exclusive || lock->contender->exclusive);
 	}
 	if (lock->state == LOCK_CONTENDING)
 		ASSERT(list_is_empty(&lock->callers) == (lock->parking != NULL));
@@ -18,7 +18,7 @@ static void check_state(const struct lock *lock)
 		ASSERT(!lock->handle->released);
 	if (lock->state >= LOCK_HELD) {
 		ASSERT(list_is_empty(&lock->callers));
-		ASSERT(lock->is_lost || !contender_is_lost(lock->contender));
+		ASSERT(lock->is_lost || !lock->contender->is_lost);
 	}
 	if (lock->is_lost) {
 		ASSERT(lock->state == LOCK_RELEASING);
@@ -31,9 +31,7 @@ static void check_among_others(const struct lock *lock)
 {
 	bool has_release = false;
 
-	list_for_each (&lock->handle->file->locks, at) {
-		const struct lock *other = list_item(at, struct lock, link);
-
+	list_for_each_item (&lock->handle->file->locks, const struct lock, other) {
 		has_release |= other->state == LOCK_RELEASING;
 		if (other != lock && lock_is_held(other) && lock_is_held(lock))
 			ASSERT(!lock_is_owned_by(other, lock->owner));
@@ -48,32 +46,26 @@ static void check_handle(const struct handle *handle)
 	bool has_exclusive = false;
 	unsigned held_count = 0;
 
-	list_for_each (&handle->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&handle->file->locks, const struct lock, lock) {
 		if (lock->handle != handle || lock->state < LOCK_HELD)
 			continue;
 		ASSERT(handle->fence);
 		held_count += lock->state == LOCK_HELD;
-		has_exclusive |= contender_is_exclusive(lock->contender);
+		has_exclusive |= lock->contender->exclusive;
 		if (contender_path(lock->contender).data == handle->fence)
 			fence = lock->contender;
 	}
 	ASSERT(handle->lock_count == held_count);
 	ASSERT(fence || !handle->fence);
-	ASSERT(!fence || contender_is_exclusive(fence) == has_exclusive);
+	ASSERT(!fence || fence->exclusive == has_exclusive);
 }
 
 void locks_check(const struct fs *fs)
 {
 	size_t user_count = 0;
 
-	list_for_each (&fs->files->all, at) {
-		const struct file *file = list_item(at, struct file, link);
-
-		list_for_each (&file->locks, link) {
-			const struct lock *lock = list_item(link, struct lock, link);
-
+	list_for_each_item (&fs->files->all, const struct file, file) {
+		list_for_each_item (&file->locks, const struct lock, lock) {
 			ASSERT(lock->handle->file == file);
 			check_state(lock);
 			check_among_others(lock);
@@ -82,5 +74,5 @@ void locks_check(const struct fs *fs)
 		list_for_each (&file->handles, link)
 			check_handle(list_item(link, struct handle, link));
 	}
-	contenders_check(fs->contenders, user_count);
+	contenders_check(fs->locks.contenders, user_count);
 }

@@ -3,12 +3,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "fs/base/join.h"
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
-#include "fs/file/settle.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/mem.h"
-#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 /* With these limits, the lines fit into an attribute. */
@@ -78,13 +77,8 @@ static void on_holder(struct request *request, const struct zk_reply *reply, voi
 	struct holder_question *question = data;
 	struct holder_search *search = question->search;
 	struct zk_get_data_response holder = {.data = bytes_of_text("?")};
-	struct jute_reader body = reply->body;
-	int error = reply_errno(reply);
+	int error = reply_data(reply, &holder);
 
-	if (!error) {
-		zk_get_data_response_read(&body, &holder);
-		error = body.error ? EIO : 0;
-	}
 	if (!error || error == EACCES)
 		print_holder(question, &holder);
 	search->has_missed |= error == ENOENT;
@@ -112,15 +106,10 @@ static void on_list(struct request *request, const struct zk_reply *reply, void 
 {
 	struct holder_search *search = data;
 	struct zk_get_children2_response list;
-	struct jute_reader body = reply->body;
 	struct contender_name parsed;
 	struct bytes name;
-	int error = reply_errno(reply);
+	int error = reply_children(reply, &list);
 
-	if (!error) {
-		zk_get_children2_response_read(&body, &list);
-		error = body.error ? EIO : 0;
-	}
 	if (error) {
 		finish(search, error);
 		return;

@@ -2,8 +2,7 @@
 #define FS_LOCK_IMPL_H
 
 #include "fs/file/handle.h"
-#include "fs/lock/contender.h"
-#include "fs/lock/lock.h"
+#include "fs/lock/contender_impl.h"
 #include "fs/lock/scope.h"
 
 /* What the lock*.c files share. A lock goes through these states, in this order. */
@@ -32,7 +31,7 @@ struct lock {
 	pid_t opener;    /* that has opened the file: its children may be the ones to lock it */
 	struct contender *contender; /* from LOCK_CONTENDING on; several locks may have the same */
 	struct list callers;         /* who waits for it: threads, and heirs of the descriptor */
-	struct parking *parking;     /* set while it contends without a caller */
+	uv_timer_t *parking;         /* set while it contends without a caller */
 	struct scope *scope;         /* from LOCK_HELD on, if it is exclusive; else NULL */
 };
 

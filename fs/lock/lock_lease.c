@@ -2,7 +2,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "fs/lock/lease.h"
+#include "fs/core/fs.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/lock_ioctl.h"
 
@@ -10,11 +10,9 @@ static struct lock *find_strongest(const struct handle *handle)
 {
 	struct lock *found = NULL;
 
-	list_for_each (&handle->file->locks, at) {
-		struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&handle->file->locks, struct lock, lock) {
 		if (lock->handle == handle && lock_is_held(lock) &&
-		    (!found || contender_is_exclusive(lock->contender)))
+		    (!found || lock->contender->exclusive))
 			found = lock;
 	}
 	return found;
@@ -26,7 +24,7 @@ static struct lock *find_or_refuse(struct request *request, const struct fuse_fi
 	const struct handle *handle = handle_of(fi);
 	struct lock *lock = find_strongest(handle);
 
-	if (handle->lost || (lock && contender_is_unlinked(lock->contender))) {
+	if (handle->lost || (lock && lock->contender->is_unlinked)) {
 		request_reply_error(request, EIO);
 		return NULL;
 	}
@@ -35,10 +33,24 @@ static struct lock *find_or_refuse(struct request *request, const struct fuse_fi
 	return lock;
 }
 
+/*
+ * Return for how long from now no leader can expire the mount's current session, or 0 if that is
+ * not known. src/zk/client_lease.c has the proof and its assumptions.
+ *
+ * The call never waits. It begins a renewal if one is due, and nothing else does, so callers poll.
+ * A renewal takes two round trips through the leader, and leaves more than half of the timeout.
+ */
+static msec_t lease_remaining_ms(struct fs *fs)
+{
+	client_renew_lease(fs->client);
+	/* The loop's time is too old if the process was stopped during this turn. */
+	return zk_client_lease_ms(client_session(fs->client), msec_monotonic());
+}
+
 static struct zkfs_lease grant_lease(struct fs *fs, struct lock *lock)
 {
 	struct zkfs_lease lease = {
-		.token = contender_token(lock->contender),
+		.token = lock->contender->czxid,
 		.timeout_ms = zk_client_timeout_ms(client_session(fs->client)),
 	};
 
@@ -63,7 +75,7 @@ static msec_t stop_deadline_of(const struct fs *fs, const struct lock *lock)
 {
 	msec_t timeout_ms = zk_client_timeout_ms(client_session(fs->client));
 
-	return fs->stop_ms + msec_max(timeout_ms / 2, lock->wait_ms);
+	return fs->ending.stop_ms + msec_max(timeout_ms / STOP_SHARE, lock->wait_ms);
 }
 
 void lock_lease(struct request *request, const struct fuse_file_info *fi)
@@ -73,7 +85,7 @@ void lock_lease(struct request *request, const struct fuse_file_info *fi)
 
 	if (!lock)
 		return;
-	if (request->fs->is_stopping) {
+	if (request->fs->ending.is_stopping) {
 		announce_stop(request->fs, lock);
 		request_reply_error(request, ESHUTDOWN);
 		return;
@@ -90,7 +102,7 @@ void lock_hold(struct request *request, const struct fuse_file_info *fi, const v
 
 	if (!lock)
 		return;
-	if (fs->closing || (fs->is_stopping && !lock->is_leased)) {
+	if (fs->ending.closing || (fs->ending.is_stopping && !lock->is_leased)) {
 		request_reply_error(request, ESHUTDOWN);
 		return;
 	}
@@ -98,7 +110,7 @@ void lock_hold(struct request *request, const struct fuse_file_info *fi, const v
 	lock->wait_ms = msec_min(hold.wait_ms, ZKFS_HOLD_WAIT_MAX_MS);
 	hold.lease = grant_lease(fs, lock);
 	hold.stop_ms = -1;
-	if (fs->is_stopping) {
+	if (fs->ending.is_stopping) {
 		announce_stop(fs, lock);
 		hold.stop_ms = msec_max(stop_deadline_of(fs, lock) - msec_monotonic(), 0);
 	}
@@ -107,9 +119,7 @@ void lock_hold(struct request *request, const struct fuse_file_info *fi, const v
 
 bool lock_handle_is_leased(const struct handle *handle)
 {
-	list_for_each (&handle->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&handle->file->locks, const struct lock, lock) {
 		if (lock->handle == handle && lock_is_held(lock) && lock->is_leased)
 			return true;
 	}
@@ -121,10 +131,8 @@ static const struct lock *find_leased(const struct fs *fs)
 {
 	const struct lock *found = NULL;
 
-	list_for_each (&fs->files->all, at) {
-		list_for_each (&list_item(at, struct file, link)->locks, link) {
-			const struct lock *lock = list_item(link, struct lock, link);
-
+	list_for_each_item (&fs->files->all, struct file, file) {
+		list_for_each_item (&file->locks, const struct lock, lock) {
 			if (lock_is_held(lock) && lock->is_leased &&
 			    (!found || lock->wait_ms > found->wait_ms))
 				found = lock;

@@ -24,9 +24,7 @@ static const struct lock *find_by_name(const struct question *question, struct b
 
 	if (!question->node->file)
 		return NULL;
-	list_for_each (&question->node->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&question->node->file->locks, const struct lock, lock) {
 		if (lock_is_held(lock) &&
 		    bytes_equal(zk_path_name(contender_path(lock->contender)), name) &&
 		    (!found || lock_is_owned_by(lock, question->owner)))
@@ -68,7 +66,7 @@ static void on_names(void *data, int32_t code, int error, struct znode *znode)
 		request_reply_error(request, error);
 	else
 		request_reply_lock(request, &conflict);
-	node_drop(request->fs, question->node);
+	node_drop(request->fs->nodes, question->node);
 	free(question);
 	request_drop(request);
 }
@@ -104,14 +102,9 @@ void lock_describe_all(const struct fs *fs, lock_visit_fn visit, void *data)
 	struct buf line;
 
 	buf_init(&line, SIZE_MAX); /* the path bounds it */
-	list_for_each (&fs->files->all, at) {
-		const struct file *file = list_item(at, struct file, link);
-
-		list_for_each (&file->locks, link) {
-			const struct lock *lock = list_item(link, struct lock, link);
-
-			if (lock->is_lost ||
-			    (lock->contender && contender_is_unlinked(lock->contender)))
+	list_for_each_item (&fs->files->all, const struct file, file) {
+		list_for_each_item (&file->locks, const struct lock, lock) {
+			if (lock->is_lost || (lock->contender && lock->contender->is_unlinked))
 				continue;
 			describe(lock, &line);
 			visit(data, bytes_of_text(file->node->path), &line);
@@ -126,9 +119,7 @@ bool lock_is_of(const struct node *node, const struct viewer *caller)
 {
 	if (!node->file || list_is_empty(&node->file->locks))
 		return false;
-	list_for_each (&node->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&node->file->locks, const struct lock, lock) {
 		if (lock->state == LOCK_RELEASING)
 			continue;
 		if (lock->state != LOCK_HELD || lock->is_leased ||
@@ -141,9 +132,7 @@ bool lock_is_of(const struct node *node, const struct viewer *caller)
 
 static bool is_first_of_its_contender(const struct lock *lock)
 {
-	list_for_each (&lock->handle->file->locks, at) {
-		const struct lock *other = list_item(at, struct lock, link);
-
+	list_for_each_item (&lock->handle->file->locks, const struct lock, other) {
 		if (other->contender == lock->contender)
 			return other == lock;
 	}
@@ -152,9 +141,7 @@ static bool is_first_of_its_contender(const struct lock *lock)
 
 void lock_add_deletes(const struct node *node, struct zk_request *request)
 {
-	list_for_each (&node->file->locks, at) {
-		const struct lock *lock = list_item(at, struct lock, link);
-
+	list_for_each_item (&node->file->locks, const struct lock, lock) {
 		if (!lock->handle->lost && is_first_of_its_contender(lock))
 			contender_add_delete(lock->contender, request);
 		if (lock->scope)

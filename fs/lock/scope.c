@@ -72,22 +72,12 @@ static void forget_last_caller(struct scopes *scopes)
 
 /* ---- descriptors ---- */
 
-/* A twin is another open of the locked file that /proc shows as it shows the lock's. */
-static bool is_twin(const struct scope *scope, const struct handle *other)
-{
-	return other != scope->handle && !other->released &&
-	       holder_confuses(&other->held, &scope->handle->held);
-}
-
 static int count_twins(const struct scope *scope, pid_t opener)
 {
 	int count = 0;
 
-	list_for_each (&scope->handle->file->handles, at) {
-		const struct handle *other = list_item(at, struct handle, link);
-
-		count += is_twin(scope, other) && other->viewer.process == opener;
-	}
+	list_for_each_item (&scope->handle->file->handles, const struct handle, other)
+		count += handle_is_twin(scope->handle, other) && other->viewer.process == opener;
 	return count;
 }
 
@@ -95,7 +85,7 @@ static enum finding find_descriptor(const struct scope *scope, pid_t process, in
 {
 	struct held_file held = scope->handle->held;
 
-	held.device = fs_of(scope)->device;
+	held.device = fs_of(scope)->kernel.device;
 	return holder_find_more_than(&fs_of(scope)->files->holders, &held, process, twin_count);
 }
 
@@ -148,16 +138,16 @@ struct scope *scope_new(struct handle *handle, struct lock_owner owner, pid_t pr
 	struct fs *fs = handle->file->fs;
 	struct scope *scope = mem_alloc(sizeof(*scope));
 
-	if (!fs->scopes) {
-		fs->scopes = mem_zalloc(sizeof(*fs->scopes));
-		list_init(&fs->scopes->all);
+	if (!fs->locks.scopes) {
+		fs->locks.scopes = mem_zalloc(sizeof(*fs->locks.scopes));
+		list_init(&fs->locks.scopes->all);
 	}
 	*scope = (struct scope){
 		.handle = handle, .owner = owner, .grant = grant_new(znode), .has_lock = true};
 	if (process != 0)
 		add_holders(scope, process);
-	list_append(&fs->scopes->all, &scope->link);
-	forget_last_caller(fs->scopes);
+	list_append(&fs->locks.scopes->all, &scope->link);
+	forget_last_caller(fs->locks.scopes);
 	return scope;
 }
 
@@ -174,7 +164,7 @@ void scope_set_state(struct scope *scope, enum grant_state state)
 {
 	if (scope->grant->state != GRANT_RELEASED && scope->grant->state != GRANT_LOST)
 		scope->grant->state = state;
-	forget_last_caller(fs_of(scope)->scopes);
+	forget_last_caller(fs_of(scope)->locks.scopes);
 }
 
 void scope_end(struct scope *scope, struct contender *contender, bool is_given_up)
@@ -185,16 +175,14 @@ void scope_end(struct scope *scope, struct contender *contender, bool is_given_u
 		scope_set_state(scope, GRANT_RELEASED);
 	scope->has_lock = false;
 	if (is_given_up || scope->grant->state != GRANT_LOST)
-		scope_free(fs_of(scope)->scopes, scope);
+		scope_free(fs_of(scope)->locks.scopes, scope);
 }
 
 void scopes_end_removal(struct fs *fs, struct bytes path, bool succeeded)
 {
-	if (!fs->scopes)
+	if (!fs->locks.scopes)
 		return;
-	list_for_each (&fs->scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
-
+	list_for_each_item (&fs->locks.scopes->all, struct scope, scope) {
 		if (scope->grant->state == GRANT_REMOVING &&
 		    bytes_equal(zk_path_parent(bytes_of_text(scope->grant->znode)), path))
 			scope_set_state(scope, succeeded ? GRANT_RELEASED : GRANT_HELD);
@@ -203,12 +191,11 @@ void scopes_end_removal(struct fs *fs, struct bytes path, bool succeeded)
 
 void scopes_note_close(const struct handle *handle, const struct viewer *caller)
 {
-	struct scopes *scopes = handle->file->fs->scopes;
+	struct scopes *scopes = handle->file->fs->locks.scopes;
 
 	if (!scopes)
 		return;
-	list_for_each (&scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
+	list_for_each_item (&scopes->all, struct scope, scope) {
 		struct scope_holder *holder;
 
 		if (scope->handle != handle)
@@ -229,13 +216,11 @@ static bool is_owned_by(const struct scope *scope, const struct file *file, stru
 
 void scopes_end_lost(const struct handle *handle, const struct lock_owner *owner)
 {
-	struct scopes *scopes = handle->file->fs->scopes;
+	struct scopes *scopes = handle->file->fs->locks.scopes;
 
 	if (!scopes)
 		return;
-	list_for_each_safe (&scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
-
+	list_for_each_item_safe (&scopes->all, struct scope, scope) {
 		if (!scope->has_lock &&
 		    (owner ? is_owned_by(scope, handle->file, *owner) : scope->handle == handle))
 			scope_free(scopes, scope);
@@ -244,12 +229,12 @@ void scopes_end_lost(const struct handle *handle, const struct lock_owner *owner
 
 void scopes_free(struct fs *fs)
 {
-	if (!fs->scopes)
+	if (!fs->locks.scopes)
 		return;
-	list_for_each_safe (&fs->scopes->all, at)
-		scope_free(fs->scopes, list_item(at, struct scope, link));
-	free(fs->scopes);
-	fs->scopes = NULL;
+	list_for_each_safe (&fs->locks.scopes->all, at)
+		scope_free(fs->locks.scopes, list_item(at, struct scope, link));
+	free(fs->locks.scopes);
+	fs->locks.scopes = NULL;
 }
 
 /* ---- who is in a scope ---- */
@@ -307,10 +292,9 @@ static bool may_have_descriptor_of(const struct handle *twin, const struct ances
 static bool may_have_twin(const struct scope *scope, const struct ancestry *ancestry,
 			  size_t heir_at)
 {
-	list_for_each (&scope->handle->file->handles, at) {
-		const struct handle *other = list_item(at, struct handle, link);
-
-		if (is_twin(scope, other) && may_have_descriptor_of(other, ancestry, heir_at))
+	list_for_each_item (&scope->handle->file->handles, const struct handle, other) {
+		if (handle_is_twin(scope->handle, other) &&
+		    may_have_descriptor_of(other, ancestry, heir_at))
 			return true;
 	}
 	return false;
@@ -320,16 +304,14 @@ static bool may_have_twin(const struct scope *scope, const struct ancestry *ance
 static void admit_as_heir(const struct fs *fs, const struct ancestry *ancestry, size_t heir_at)
 {
 	pid_t process = ancestry->processes[heir_at];
-	struct remembered_process *stranger = &fs->scopes->strangers[process % STRANGERS_MAX];
+	struct remembered_process *stranger = &fs->locks.scopes->strangers[process % STRANGERS_MAX];
 	struct descriptor_list descriptors;
 	bool is_stranger = true;
 
 	if (is_remembered(fs, stranger, process))
 		return;
 	holder_list(process, &descriptors);
-	list_for_each (&fs->scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
-
+	list_for_each_item (&fs->locks.scopes->all, struct scope, scope) {
 		if (!holder_list_has(&descriptors, &scope->handle->held))
 			continue;
 		is_stranger = false;
@@ -369,17 +351,13 @@ static void find_grants(const struct fs *fs, pid_t thread, struct grants *grants
 	trace_ancestry(thread, &ancestry);
 	if (ancestry.count == 0)
 		return;
-	list_for_each (&fs->scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
-
+	list_for_each_item (&fs->locks.scopes->all, struct scope, scope) {
 		scope->caller = judge_by_descent(scope, &ancestry);
 		may_be_heir |= scope->caller == INSIDE_IF_HEIR;
 	}
 	for (size_t i = 0; may_be_heir && i < ancestry.count; i++)
 		admit_as_heir(fs, &ancestry, i);
-	list_for_each (&fs->scopes->all, at) {
-		struct scope *scope = list_item(at, struct scope, link);
-
+	list_for_each_item (&fs->locks.scopes->all, struct scope, scope) {
 		if (scope->caller != INSIDE)
 			continue;
 		grants_add(grants, scope->grant);
@@ -390,7 +368,7 @@ static void find_grants(const struct fs *fs, pid_t thread, struct grants *grants
 void scopes_find(struct request *request)
 {
 	const struct fs *fs = request->fs;
-	struct scopes *scopes = fs->scopes;
+	struct scopes *scopes = fs->locks.scopes;
 	pid_t thread = request->caller.thread;
 
 	if (!scopes || list_is_empty(&scopes->all))

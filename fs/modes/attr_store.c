@@ -9,7 +9,6 @@
 #include "fs/cache/listing.h"
 #include "fs/core/inval.h"
 #include "fs/modes/privacy.h"
-#include "fs/modes/privacy_walk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
@@ -69,7 +68,7 @@ static void end(void *data, int error)
 	struct store *store = data;
 
 	answer(store, error);
-	node_drop(store->fs, store->node);
+	node_drop(store->fs->nodes, store->node);
 	buf_release(&store->memory);
 	free(store->path);
 	free(store);
@@ -77,12 +76,12 @@ static void end(void *data, int error)
 
 static void warn_of_skip(struct store *store)
 {
-	if (!store->fs->warned_of_skip)
+	if (!store->fs->warned.of_skip)
 		log_warn("attributes",
 			 "%s keeps its time and mode, because its ACL gives this mount no admin "
 			 "permission. This is logged once",
 			 store->path);
-	store->fs->warned_of_skip = true;
+	store->fs->warned.of_skip = true;
 }
 
 static void finish(struct store *store, int error)
@@ -123,7 +122,7 @@ static void on_notice(const struct zk_reply *reply, void *data)
 		answer(store, store->must_retry ? ETIMEDOUT : store->error);
 		return;
 	}
-	znode_noticed(store->fs,
+	znode_noticed(fs_cache(store->fs),
 		      store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store));
 	if (reply_multi_errno(reply, &code, &at) != 0 && reply->outcome == ZK_OUTCOME_REPLIED &&
 	    !store->error && !store->notices_in_parent && !node_is_root(store->node)) {
@@ -145,7 +144,7 @@ static void send_notice(struct store *store)
 	notice_build(&request,
 		     store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store),
 		     &notice);
-	if (client_submit(fs->client, &request, on_notice, store, NULL) == 0)
+	if (fetch_submit(fs, &request, on_notice, store, NULL) == 0)
 		store->pending++;
 }
 
@@ -161,7 +160,7 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 	node->attrs = store->attrs;
 	inval_inode(store->fs, node->nodeid);
 	if (!reply_stat(reply, &stat)) {
-		znode_forget(store->fs, path_of(store), ZNODE_ACL);
+		znode_forget(fs_cache(store->fs), path_of(store), ZNODE_ACL);
 		return;
 	}
 	if (stat.czxid != store->czxid)
@@ -171,9 +170,9 @@ static void take_success(struct store *store, const struct zk_reply *reply)
 			  store->path);
 	if (node->creator.aversion + 1LL == stat.aversion)
 		node->creator.aversion = stat.aversion;
-	znode_acl_set(store->fs, path_of(store), &store->acls, &stat);
+	znode_acl_set(fs_cache(store->fs), path_of(store), &store->acls, &stat);
 	if (store->changes_perms && store->attrs.is_protected)
-		znode_doubt(store->fs, path_of(store));
+		znode_doubt(fs_cache(store->fs), path_of(store));
 	/* The stamp was made for a version that another client had replaced already. */
 	store->must_retry =
 		sets_time && store->tries + 1 < STORE_TRIES_MAX &&
@@ -194,7 +193,7 @@ static void on_set(const struct zk_reply *reply, void *data)
 	store->must_retry = reply->outcome == ZK_OUTCOME_NOT_SENT ||
 			    (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_BADVERSION);
 	if (store->error)
-		znode_forget(store->fs, path_of(store), ZNODE_ACL);
+		znode_forget(fs_cache(store->fs), path_of(store), ZNODE_ACL);
 	else
 		take_success(store, reply);
 	one_less(store);
@@ -217,7 +216,7 @@ static void send_all(struct store *store, const struct znode *znode)
 	/* After a lost connection the path may name another znode, with the same aversion. */
 	request.connection_bound = true;
 	request.losses = store->losses;
-	error = client_submit(fs->client, &request, on_set, store, NULL);
+	error = fetch_submit(fs, &request, on_set, store, NULL);
 	if (error) {
 		finish(store, -error);
 		return;
@@ -234,11 +233,11 @@ static void send_all(struct store *store, const struct znode *znode)
 	send_notice(store);
 	/* The kernel may ask for the directory after a rename, and the notice outdates its Stat. */
 	if (store->change.follows_mv)
-		listing_refresh(fs, path_of(store));
+		listing_refresh(fs_cache(fs), path_of(store));
 	if (store->change.mzxid)
 		return;
 	store->pending++;
-	znode_forget(fs, path_of(store), ZNODE_STAT);
+	znode_forget(fs_cache(fs), path_of(store), ZNODE_STAT);
 	znode_get(fs, path_of(store), ZNODE_STAT, on_refreshed, store);
 }
 
@@ -320,7 +319,7 @@ static bool choose_attrs(struct store *store, const struct znode *znode)
 	store->attrs = attrs_after(&before, &change, node_type(node), store->fs->options);
 	if (store->change.clears_setuid)
 		store->attrs.mode = attrs_without_setuid(store->attrs.mode);
-	differs = attrs_differences(&store->attrs, &before) || znode->attrs_are_lost ||
+	differs = attrs_differences(&store->attrs, &before) || znode->attrs_of.are_lost ||
 		  (store->tries > 0 && store->attrs.has);
 	if (store->tries == 0)
 		store->old_mode = attrs_are_private(&shown) ? 0755 : shown.mode;
@@ -342,7 +341,7 @@ static void finish_unchanged(struct store *store)
 		return;
 	}
 	store->change.distrusts_cache = false;
-	znode_forget(store->fs, path_of(store), ZNODE_STAT | ZNODE_ACL);
+	znode_forget(fs_cache(store->fs), path_of(store), ZNODE_STAT | ZNODE_ACL);
 	begin(store);
 }
 
@@ -391,10 +390,9 @@ void attr_store(struct fs *fs, struct node *node, const struct attr_change *chan
 	struct store *store = mem_alloc(sizeof(*store));
 
 	*store = (struct store){
-		.fs = fs, .node = node, .change = *change, .then = then, .data = data};
+		.fs = fs, .node = node_hold(node), .change = *change, .then = then, .data = data};
 	buf_init(&store->memory, SIZE_MAX); /* a reply bounds it */
-	node_hold(node);
 	store->is_before_write =
-		change->precedes_write && znode_peek_shown(fs, bytes_of_text(node->path));
+		change->precedes_write && znode_peek_shown(fs_cache(fs), bytes_of_text(node->path));
 	begin(store);
 }

@@ -128,9 +128,9 @@ static int inherit(struct birth *birth, const char *dir_path, const struct zk_ac
 		buf_release(&copied);
 		return EACCES;
 	}
-	if (acls.count < of_dir->count && !fs->warned_of_inheritance) {
+	if (acls.count < of_dir->count && !fs->warned.of_inheritance) {
 		warn_of_hidden_acl(dir_path, "new files lack the entries of other users");
-		fs->warned_of_inheritance = true;
+		fs->warned.of_inheritance = true;
 	}
 	birth->attrs.narrowing =
 		acls.count == of_dir->count ? dir_attrs->narrowing : (struct narrowing){0};
@@ -270,8 +270,8 @@ static void on_dir_acl(const struct zk_reply *reply, void *data)
 		client_abandon(birth->fs->client, birth->id);
 	else
 		error = reply_acl(reply, &response);
-	if (!error && root_may_be_link(birth->fs, bytes_of_text(birth->dir_path)) &&
-	    root_acl_shows_link(birth->fs, &response))
+	if (!error && root_may_be_link(birth->fs->cache, bytes_of_text(birth->dir_path)) &&
+	    root_acl_shows_link(birth->fs->cache, &response))
 		error = ENOENT;
 	(void)attrs_read(&response.acls, response.stat.aversion, &attrs); /* the cache warns */
 	if (!error || error == EACCES) {
@@ -303,7 +303,7 @@ void birth_refresh(struct birth *birth, struct bytes path, void (*then)(void *da
 	birth->then = then;
 	birth->data = data;
 	zk_request_get_acl(&request, zk_path_parent(path));
-	error = client_submit(birth->fs->client, &request, on_dir_acl, birth, &birth->id);
+	error = fetch_submit(birth->fs, &request, on_dir_acl, birth, &birth->id);
 	if (error)
 		then(data, -error);
 }
@@ -316,7 +316,7 @@ static bool can_be_checked(const struct birth *birth, struct bytes path, size_t 
 	size_t size = value_size + 2 * bytes_size(path) + bytes_size(birth->acls.encoded) +
 		      ATTRS_ENTRY_SIZE_MAX + bytes_size(fs->identity.entry.id) + HEADERS_SIZE_MAX;
 
-	return depends_on_dir(birth) && !birth->must_read && fs->session_live &&
+	return depends_on_dir(birth) && !birth->must_read && fs->session.is_live &&
 	       (zk_client_features(client_session(fs->client)) & ZK_FEATURE(CHECK_STAT)) &&
 	       size <= fs_request_size_max(fs);
 }
@@ -344,10 +344,10 @@ void birth_build(const struct birth *birth, struct zk_request *ret_request, stru
 
 void birth_after_create(const struct birth *birth, struct bytes path, bool is_sequential)
 {
-	listing_refresh(birth->fs, path);
+	listing_refresh(fs_cache(birth->fs), path);
 	/* The new znode can be cached once a read has shown that events of it will come. */
-	if (!is_sequential && (birth->fs->znodes.one_shot || !protect_is_public(&birth->acls)))
-		znode_refresh(birth->fs, path, ZNODE_CHILDREN);
+	if (!is_sequential && (birth->fs->cache->one_shot || !protect_is_public(&birth->acls)))
+		znode_refresh(fs_cache(birth->fs), path, ZNODE_CHILDREN);
 }
 
 /* The check needs the read permission, which the create itself does not. */
@@ -377,6 +377,6 @@ struct zk_acls birth_acls_of_copy(const struct fs *fs, struct bytes path,
 
 	if (fs->options->has_acl)
 		return *of_option;
-	dir = bytes_equal_text(path, "/") ? NULL : znode_peek(fs, zk_path_parent(path));
+	dir = bytes_equal_text(path, "/") ? NULL : znode_peek(fs_cache(fs), zk_path_parent(path));
 	return dir && dir->acl.is_known && !dir->acl.is_refused ? dir->acl.list : zk_acls_open();
 }

@@ -34,8 +34,8 @@ bool privacy_is_inside(const struct fs *fs, struct bytes path)
 		const struct attrs *attrs;
 
 		path = zk_path_parent(path);
-		node = node_of_path(fs, path);
-		znode = znode_peek(fs, path);
+		node = node_of_path(fs->nodes, path);
+		znode = znode_peek(fs_cache(fs), path);
 		attrs = znode && znode->acl.is_known ? &znode->attrs : node ? &node->attrs : NULL;
 		if (attrs && (attrs_are_private(attrs) ||
 			      (fs_is_root(fs, path) && attrs->narrowing.world_perms)))

@@ -49,4 +49,15 @@ struct zk_acls privacy_apply(const struct fs_options *options, const struct zk_a
 struct zk_acls privacy_for_move(const struct fs *fs, bool is_inside, const struct zk_acls *acls,
 				struct attrs *attrs, bool sets_mode, struct buf *memory);
 
+/* ---- privacy_walk.c ---- */
+
+/*
+ * A directory has become private, or is no longer. Narrow or widen the ACLs of all znodes below it.
+ * A directory comes before its children, so that new ones inherit the result.
+ *
+ * then gets 0 or the first errno, which has been logged. The walk goes on after a refusal.
+ */
+void privacy_walk(struct fs *fs, struct bytes path, bool narrows, mode_t old_mode,
+		  void (*then)(void *data, int error), void *data);
+
 #endif

@@ -1,4 +1,4 @@
-#include "fs/modes/privacy_walk.h"
+#include "fs/modes/privacy.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -7,7 +7,6 @@
 #include "fs/base/name.h"
 #include "fs/base/protect.h"
 #include "fs/base/reply.h"
-#include "fs/modes/privacy.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -105,7 +104,7 @@ static void note_error(const struct visit *visit, int error)
 
 static int submit(struct visit *visit, struct zk_request *request, zk_client_on_reply *on_reply)
 {
-	return -client_submit(visit->walk->fs->client, request, on_reply, visit, &visit->id);
+	return -fetch_submit(visit->walk->fs, request, on_reply, visit, &visit->id);
 }
 
 static void end_visit(struct visit *visit, int error)
@@ -152,16 +151,11 @@ static void on_children(const struct zk_reply *reply, void *data)
 {
 	struct visit *visit = data;
 	struct zk_get_children2_response response = {0};
-	struct jute_reader body = reply->body;
-	int error = reply_errno(reply);
+	int error = reply_children(reply, &response);
 	struct bytes name;
 
 	if (is_late(visit, reply))
 		return;
-	if (!error)
-		zk_get_children2_response_read(&body, &response);
-	if (!error && body.error)
-		error = EIO;
 	for (size_t at = 0; !error && jute_strings_next(&response.children, &at, &name);) {
 		struct visit *child = visit_new(visit->walk, zk_path_join(path_of(visit), name));
 
@@ -193,7 +187,7 @@ static void on_set(const struct zk_reply *reply, void *data)
 
 	if (is_late(visit, reply))
 		return;
-	znode_forget(visit->walk->fs, path_of(visit), ZNODE_ACL);
+	znode_forget(fs_cache(visit->walk->fs), path_of(visit), ZNODE_ACL);
 	if ((reply->outcome == ZK_OUTCOME_NOT_SENT || reply->outcome == ZK_OUTCOME_UNKNOWN ||
 	     reply->code == ZK_BADVERSION) &&
 	    ++visit->tries < TRIES_MAX) {

@@ -14,12 +14,10 @@
 #include "fs/modes/attr_store.h"
 #include "fs/names/gone.h"
 #include "fs/request/credentials.h"
+#include "fs/request/shown.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
-
-/* How long the attributes of the root wait for a silent server. */
-enum { PATIENCE_MS = 1000 };
 
 /* A question about a node, which it holds: the caller may be gone before the answer comes. */
 struct query {
@@ -35,12 +33,10 @@ static struct query *query_begin(struct request *request, struct node *node)
 {
 	struct query *query = mem_zalloc(sizeof(*query));
 
-	query->request = request;
-	query->node = node;
+	query->request = request_hold(request);
+	query->node = node_hold(node);
 	query->attrs = node->attrs;
-	query->shown_count = node->shown_count;
-	request_hold(request);
-	node_hold(node);
+	query->shown_count = node->shown.count;
 	return query;
 }
 
@@ -48,7 +44,7 @@ static void query_end(struct query *query)
 {
 	struct request *request = query->request;
 
-	node_drop(request->fs, query->node);
+	node_drop(request->fs->nodes, query->node);
 	value_drop(query->value);
 	request_drop(request);
 	free(query);
@@ -67,9 +63,9 @@ static bool is_same_znode(const struct node *node, const struct znode *znode)
 	return node->czxid == 0 || node->czxid == znode->stat.czxid;
 }
 
-static bool has_same_type(const struct fs *fs, const struct node *node, const struct znode *znode)
+static bool has_same_type(const struct node *node, const struct znode *znode)
 {
-	return node->kind != NODE_FILE || node->is_link == node_shows_link(znode);
+	return node->kind != NODE_FILE || node->is_link == znode_shows_link(znode);
 }
 
 static bool caller_loses_access(const struct query *query, const struct attrs *now)
@@ -93,7 +89,7 @@ static bool would_keep_old_mode(const struct query *query, const struct znode *z
 	const struct request *request = query->request;
 
 	return !request->answered && query->node->kind == NODE_DIR &&
-	       query->node->shown_count != query->shown_count &&
+	       query->node->shown.count != query->shown_count &&
 	       (attrs_differences(&query->attrs, &znode->attrs) & ATTRS_ACCESS) &&
 	       caller_loses_access(query, &znode->attrs) &&
 	       call_of_thread(request->caller.thread) != CALL_ONCE;
@@ -103,9 +99,8 @@ static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct query *query = data;
 	struct node *node = query->node;
-	bool is_gone = code == ZK_NONODE || node->is_former ||
-		       (!error && (!is_same_znode(node, znode) ||
-				   !has_same_type(query->request->fs, node, znode)));
+	bool is_gone = code == ZK_NONODE || node->events.is_former ||
+		       (!error && (!is_same_znode(node, znode) || !has_same_type(node, znode)));
 
 	if (is_gone && !node_is_root(node))
 		gone_getattr(query->request, node);
@@ -147,14 +142,15 @@ static void get_root(struct request *request, struct node *root)
 {
 	struct query *query;
 
-	if ((!request->fs->session_live || request->fs->is_cut_off) && !request->fs->standby_live) {
+	if ((!request->fs->session.is_live || request->fs->outage.is_cut_off) &&
+	    !request->fs->outage.standby_live) {
 		request_reply_attr(request, root);
 		return;
 	}
 	query = query_begin(request, root);
 	request->data = query;
 	request->on_withdraw = give_as_known;
-	request_wait_at_most(request, PATIENCE_MS);
+	request_wait_at_most(request, SILENT_SERVER_MS);
 	znode_get(request->fs, bytes_of_text(root->path), ZNODE_STAT, on_stat, query);
 }
 
@@ -165,7 +161,7 @@ void attr_get(struct request *request, struct node *node)
 		get_root(request, node);
 		return;
 	}
-	if (!node_has_znode(node) || node_is_unborn(node)) {
+	if (!node_has_znode(node) || node->open.is_unborn) {
 		request_reply_attr(request, node);
 		return;
 	}
@@ -204,11 +200,11 @@ static void on_touched(struct request *request, const struct zk_reply *reply, vo
 	int error = reply_errno(reply);
 
 	if (!error)
-		znode_set_replied(fs, path, value_data(query->value), reply);
+		znode_set_replied(fs_cache(fs), path, value_data(query->value), reply);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, path, !error);
 	/* Another client has just set the value, and so touched it. */
 	if (reply->code == ZK_BADVERSION)
-		znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+		znode_forget(fs_cache(fs), path, ZNODE_STAT | ZNODE_DATA);
 	on_settled(query, reply->code == ZK_BADVERSION ? 0 : error);
 }
 
@@ -362,8 +358,9 @@ static void change_attrs(struct request *request, struct node *node, const struc
 		node->creator.is_successor = false;
 	}
 	/* The kernel has checked the last owner that it got, even if that was invalidated. */
-	if ((request->caller.user == node->shown.uid || request->caller.user == node->former_uid) &&
-	    !(node->due.has & ATTRS_UID))
+	if ((request->caller.user == node->shown.access.uid ||
+	     request->caller.user == node->shown.former_uid) &&
+	    !(node->open.due.has & ATTRS_UID))
 		query->change.owner = request->caller.user;
 	file_before_change(request->fs, &request->caller, node, store_after_commit, query);
 }
@@ -408,7 +405,7 @@ void attr_set(struct request *request, struct node *node, const struct stat *att
 		file_truncate(request, node, fi, attr->st_size);
 		return;
 	}
-	if (!node->attached && !node->file && !node->is_former) {
+	if (!node->attached && !node->file && !node->events.is_former) {
 		gone_refuse(request, node);
 		return;
 	}

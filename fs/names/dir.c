@@ -2,12 +2,14 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/stat.h>
 
+#include "fs/base/each.h"
 #include "fs/base/name.h"
+#include "fs/events/change.h"
 #include "fs/names/gone.h"
 #include "fs/names/stream.h"
+#include "fs/request/shown.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -28,8 +30,6 @@ enum {
 	 */
 	DIR_PROBE_COUNT = 16,
 	DIR_UNPROBED_MAX = 256,
-	/* "." and ".." come first. */
-	DIR_DOTS = 2,
 };
 
 /* A READDIR that waits for the types of the entries it will return. */
@@ -60,7 +60,7 @@ static struct stream *stream_of(const struct fuse_file_info *fi)
 
 void dir_free_all(struct fs *fs)
 {
-	list_for_each_safe (&fs->streams, at)
+	list_for_each_safe (&fs->names.streams, at)
 		stream_free(list_item(at, struct stream, link));
 }
 
@@ -116,8 +116,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 		return;
 	}
 	opendir = mem_alloc(sizeof(*opendir));
-	*opendir = (struct opendir){.request = request, .stream = stream, .fi = *fi};
-	request_hold(request);
+	*opendir = (struct opendir){.request = request_hold(request), .stream = stream, .fi = *fi};
 	znode_get(request->fs, bytes_of_text(dir->path), ZNODE_CHILDREN, on_opened, opendir);
 }
 
@@ -145,12 +144,12 @@ static void take_type(const struct fs *fs, struct entry *entry, struct bytes pat
 	enum node_kind kind;
 
 	if (node && node->kind == NODE_DIR)
-		kind = node_shows_dir(fs, znode) ? NODE_DIR : NODE_FILE;
+		kind = node_shows_dir(fs->nodes, znode) ? NODE_DIR : NODE_FILE;
 	else
-		kind = znode_is_shown_as_dir(fs, znode) ? NODE_DIR : NODE_FILE;
+		kind = znode_is_shown_as_dir(fs->cache, znode) ? NODE_DIR : NODE_FILE;
 	entry->state = ENTRY_KNOWN;
 	entry->type = kind == NODE_DIR ? S_IFDIR : S_IFREG;
-	if (kind == NODE_FILE && node_shows_link(znode))
+	if (kind == NODE_FILE && znode_shows_link(znode))
 		entry->type = S_IFLNK;
 	if (node && node->kind == kind && (node->czxid == znode->stat.czxid || node->czxid == 0))
 		entry->ino = node->ino;
@@ -164,13 +163,13 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 	if (code == ZK_NONODE && !stream->has_moved) {
 		entry->state = ENTRY_GONE;
 	} else if (code == ZK_NONODE || error == EACCES ||
-		   (error == ETIMEDOUT && stream->fs->is_stale)) {
+		   (error == ETIMEDOUT && stream->fs->outage.is_stale)) {
 		leave_untyped(entry, path);
 	} else if (error) {
 		entry->state = ENTRY_KNOWN;
 		stream->error = error;
 	} else {
-		take_type(stream->fs, entry, path, znode, node_of_path(stream->fs, path));
+		take_type(stream->fs, entry, path, znode, node_of_path(stream->fs->nodes, path));
 	}
 }
 
@@ -179,8 +178,8 @@ static const struct znode *peek_shown(const struct fs *fs, struct bytes path,
 				      const struct node *node)
 {
 	if (!node)
-		return znode_peek_shown(fs, path);
-	return znode_can_be_shown(fs, node->znode) ? node->znode : NULL;
+		return znode_peek_shown(fs_cache(fs), path);
+	return znode_can_be_shown(fs_cache(fs), node->znode) ? node->znode : NULL;
 }
 
 static void ask_entry(struct stream *stream, size_t index);
@@ -188,7 +187,7 @@ static void ask_entry(struct stream *stream, size_t index);
 /* The directory was renamed through this mount meanwhile: the entry is where that is now. */
 static bool has_moved(const struct question *question, int32_t code)
 {
-	return code == ZK_NONODE && question->move_count != question->stream->dir->move_count;
+	return code == ZK_NONODE && question->move_count != question->stream->dir->names.move_count;
 }
 
 static void on_entry(void *data, int32_t code, int error, struct znode *znode)
@@ -216,7 +215,8 @@ static void ask_entry(struct stream *stream, size_t index)
 	char *path = stream_path_of(stream, bytes_of_text(stream->entries[index].name));
 
 	stream->entries[index].state = ENTRY_ASKED;
-	*question = (struct question){stream, index, stream->generation, stream->dir->move_count};
+	*question =
+		(struct question){stream, index, stream->generation, stream->dir->names.move_count};
 	stream->asking++;
 	znode_get_shown(stream->fs, bytes_of_text(path), on_entry, question);
 	free(path);
@@ -226,7 +226,7 @@ static void find_type(struct stream *stream, size_t index, bool may_ask)
 {
 	struct entry *entry = &stream->entries[index];
 	char *path = stream_path_of(stream, bytes_of_text(entry->name));
-	const struct node *node = node_of_path(stream->fs, bytes_of_text(path));
+	const struct node *node = node_of_path(stream->fs->nodes, bytes_of_text(path));
 	const struct znode *znode = peek_shown(stream->fs, bytes_of_text(path), node);
 
 	if (znode)
@@ -276,8 +276,8 @@ static const char *shown_name(const struct stream *stream, const struct entry *e
 /* Whether the kernel can answer a stat(2) of the node's name by itself. */
 static bool is_cached_by_kernel(const struct fs *fs, const struct node *node)
 {
-	return node->cached_until_ms > loop_now_ms(fs->loop) &&
-	       node->cached_mzxid == node->znode->stat.mzxid;
+	return node->cached.until_ms > loop_now_ms(fs->loop) &&
+	       node->shown.cached_mzxid == node->znode->stat.mzxid;
 }
 
 /* The node that a lookup of the entry would give, if the kernel needs it and may cache it. */
@@ -290,10 +290,11 @@ static struct node *node_of_entry(const struct stream *stream, const struct read
 	const struct node *node;
 	char *path;
 
-	if (!entry->is_znode || !dir->attached || dir->stale_until || fs->is_behind(fs, dir))
+	if (!entry->is_znode || !dir->attached || dir->events.stale_until ||
+	    node_is_behind(fs, dir))
 		return NULL;
 	path = stream_path_of(stream, bytes_of_text(entry->name));
-	node = node_of_path(fs, bytes_of_text(path));
+	node = node_of_path(fs->nodes, bytes_of_text(path));
 	znode = peek_shown(fs, bytes_of_text(path), node);
 	free(path);
 	if (!znode || (node && (node->file || is_cached_by_kernel(fs, node))))
@@ -391,9 +392,7 @@ static void keep_all_entries(struct stream *stream)
 			leave_untyped(entry, bytes_of_text(entry->name));
 	}
 	/* Entries that are gone have extended the window, which bounds the nodes of an answer. */
-	list_for_each (&stream->readers, at) {
-		struct reader *reader = list_item(at, struct reader, link);
-
+	list_for_each_item (&stream->readers, struct reader, reader) {
 		if (reader->end > (size_t)reader->offset + DIR_WINDOW_MAX)
 			reader->end = (size_t)reader->offset + DIR_WINDOW_MAX;
 	}
@@ -404,7 +403,7 @@ static void on_dir(void *data, int32_t code, int error, struct znode *znode)
 	struct stream *stream = data;
 	bool is_gone = code == ZK_NONODE || (!error && znode->stat.czxid != stream->stat.czxid);
 
-	if (is_gone && !(code == ZK_NONODE && stream->dir->is_removed))
+	if (is_gone && !(code == ZK_NONODE && stream->dir->events.is_removed))
 		keep_all_entries(stream);
 	stream->error = is_gone ? 0 : error;
 	stream->is_checking = false;
@@ -468,9 +467,7 @@ static void answer_readers(struct stream *stream)
 	if (stream->answering)
 		return;
 	stream->answering = true;
-	list_for_each_safe (&stream->readers, at) {
-		struct reader *reader = list_item(at, struct reader, link);
-
+	list_for_each_item_safe (&stream->readers, struct reader, reader) {
 		if (serve_reader(stream, reader))
 			reader_free(reader);
 	}
@@ -494,13 +491,11 @@ static void begin_reading(struct stream *stream, struct request *request, size_t
 		(stream->count > DIR_UNPROBED_MAX || !ahead_expects_no_lookups(stream->fs));
 	if (reader->is_probe && room > DIR_PROBE_COUNT)
 		room = DIR_PROBE_COUNT;
-	reader->request = request;
+	reader->request = request_hold(request);
 	reader->size = size;
 	reader->offset = (off_t)begin;
 	reader->at = begin;
 	reader->end = stream->count - begin < room ? stream->count : begin + room;
-	list_init(&reader->link);
-	request_hold(request);
 	list_append(&stream->readers, &reader->link);
 	stream->was_read = true;
 	stream_set_listing(stream, true);
@@ -563,8 +558,7 @@ void dir_read(struct request *request, struct fuse_file_info *fi, size_t size, o
 		return;
 	}
 	rewinding = mem_alloc(sizeof(*rewinding));
-	*rewinding = (struct rewinding){stream, request, size, is_plus};
-	request_hold(request);
+	*rewinding = (struct rewinding){stream, request_hold(request), size, is_plus};
 	stream->asking++;
 	znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_CHILDREN, on_rewound,
 		  rewinding);

@@ -7,7 +7,6 @@
 #include "fs/base/reply.h"
 #include "fs/file/access.h"
 #include "fs/file/ttl.h"
-#include "fs/names/edit_warn.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
@@ -34,9 +33,48 @@ static bool is_same_process(const struct viewer *one, const struct viewer *other
 /* A mode directory has no czxid of its own. */
 static zxid_t czxid_of_dir(const struct fs *fs, const struct node *dir)
 {
-	const struct node *node = node_of_path(fs, bytes_of_text(dir->path));
+	const struct node *node = node_of_path(fs->nodes, bytes_of_text(dir->path));
 
 	return node ? node->czxid : 0;
+}
+
+/* ---- warnings ---- */
+
+void edit_warn(struct fs *fs, const char *path, const char *text)
+{
+	msec_t now_ms = loop_now_ms(fs->loop);
+
+	if (now_ms >= fs->names.edit_warnings.until_ms) {
+		fs->names.edit_warnings.until_ms = now_ms + EDIT_WARNINGS_PERIOD_MS;
+		fs->names.edit_warnings.count = 0;
+	}
+	if (fs->names.edit_warnings.count == EDIT_WARNINGS_MAX)
+		return;
+	fs->names.edit_warnings.count++;
+	log_warn("edit", "%s: %s; see EDITING in zkfs-semantics(7)%s", path, text,
+		 fs->names.edit_warnings.count < EDIT_WARNINGS_MAX
+			 ? ""
+			 : ". Such warnings now pause for up to ten minutes");
+}
+
+void edit_warn_of_lost_readers(struct fs *fs, const char *path)
+{
+	edit_warn(fs, path,
+		  "a program has replaced it with a new file, whose ACL has fewer readers");
+}
+
+void edit_warn_if_exposed(struct fs *fs, const char *path, const struct zk_acls *acls,
+			  const char *copy, const struct zk_acls *copy_acls)
+{
+	char *text;
+
+	if (protect_allows(acls, copy_acls))
+		return;
+	text = mem_printf("the temporary file %s exposes its protected value to more readers, also "
+			  "in the history; a login for the mount and the umask 077 prevent that",
+			  copy);
+	edit_warn(fs, path, text);
+	free(text);
 }
 
 /* ---- the old file ---- */
@@ -46,7 +84,7 @@ struct predecessor *edit_describe(const struct request *request, const struct no
 {
 	struct bytes path = bytes_of_text(znode->path);
 	struct predecessor *file = predecessor_new(path, &request->caller);
-	const struct node *node = node_of_path(request->fs, path);
+	const struct node *node = node_of_path(request->fs->nodes, path);
 
 	if (node)
 		file->creator = node->creator;
@@ -99,7 +137,7 @@ static void ask(struct asking question, struct zk_request *request)
 {
 	struct asking *asking = mem_dup(&question, sizeof(question));
 
-	if (client_submit(asking->fs->client, request, on_answer, asking, &asking->id) == 0)
+	if (fetch_submit(asking->fs, request, on_answer, asking, &asking->id) == 0)
 		predecessor_hold(asking->file);
 	else
 		free(asking);
@@ -123,7 +161,7 @@ static void ask_about(struct fs *fs, struct predecessor *file)
 {
 	struct zk_request request;
 
-	znode_build_get_acl(fs, bytes_of_text(file->path), &request);
+	znode_build_get_acl(fs->cache, bytes_of_text(file->path), &request);
 	ask((struct asking){.fs = fs, .file = file, .take = take_acl}, &request);
 	if (!is_writing_in_doubt(fs, &file->acls))
 		return;
@@ -134,10 +172,10 @@ static void ask_about(struct fs *fs, struct predecessor *file)
 struct predecessor *edit_begin_unlink(const struct request *request, const struct node *dir,
 				      struct bytes path)
 {
-	struct znode *znode = znode_use(request->fs, path);
+	struct znode *znode = znode_use(fs_cache(request->fs), path);
 	struct predecessor *file = edit_describe(request, dir, znode);
 
-	znode_unuse(request->fs, znode);
+	znode_unuse(request->fs->cache, znode);
 	ask_about(request->fs, file);
 	return file;
 }
@@ -177,9 +215,9 @@ static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate 
 		file->kind = (struct zk_kind){0};
 	}
 	if (passes_on && (file->acls.count > 0 || file->is_acl_hidden))
-		predecessors_add(&fs->predecessors, file, loop_now_ms(fs->loop));
+		predecessors_add(&fs->names.predecessors, file, loop_now_ms(fs->loop));
 	else
-		predecessors_forget(&fs->predecessors, path);
+		predecessors_forget(&fs->names.predecessors, path);
 }
 
 void edit_note_unlinked(struct fs *fs, struct predecessor *file)
@@ -211,8 +249,8 @@ void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes t
 static struct predecessor *find(const struct request *request, const struct node *dir,
 				struct bytes path, msec_t late_ms)
 {
-	struct predecessor *found =
-		predecessors_find(&request->fs->predecessors, path, request->begun_ms - late_ms);
+	struct predecessor *found = predecessors_find(&request->fs->names.predecessors, path,
+						      request->begun_ms - late_ms);
 
 	if (!found || found->dir_czxid != czxid_of_dir(request->fs, dir))
 		return NULL;

@@ -83,4 +83,18 @@ bool edit_needs_default_acl(const struct predecessor *old, const struct birth *b
 int edit_carry_over(struct fs *fs, const struct predecessor *old, struct birth *birth,
 		    struct create_mode *mode);
 
+/* ---- warnings ---- */
+
+/* A loop can cause many, so they have a limit. */
+enum { EDIT_WARNINGS_MAX = 20, EDIT_WARNINGS_PERIOD_MS = 10 * 60 * 1000 };
+
+void edit_warn(struct fs *fs, const char *path, const char *text);
+
+/* The file is about to get a narrower ACL, because new files are private. */
+void edit_warn_of_lost_readers(struct fs *fs, const char *path);
+
+/* Warn if a copy of the value at path has readers that the file itself does not have. */
+void edit_warn_if_exposed(struct fs *fs, const char *path, const struct zk_acls *acls,
+			  const char *copy, const struct zk_acls *copy_acls);
+
 #endif

@@ -32,7 +32,7 @@ static void probe_begin(const struct probe *probe, znode_then_fn then)
 
 static void probe_end(struct probe *probe)
 {
-	node_drop(probe->request->fs, probe->node);
+	node_drop(probe->request->fs->nodes, probe->node);
 	request_drop(probe->request);
 	free(probe);
 }
@@ -57,17 +57,17 @@ static bool find_call(struct request *request, struct node *node, pause_fn again
 
 static bool is_held(const struct request *request, const struct node *node)
 {
-	return (node->is_unlinked && node_is_dir(node)) ||
-	       retry_count_refusals(&request->fs->retries, request->caller.thread, node->nodeid) >=
-		       WEIGHT_TRY;
+	return (node->names.is_unlinked && node_is_dir(node)) ||
+	       retry_count_refusals(&request->fs->requests.retries, request->caller.thread,
+				    node->nodeid) >= WEIGHT_TRY;
 }
 
 static void ask_for_retry(struct request *request, const struct node *node, unsigned weight)
 {
 	/* All threads of other PID namespaces have the ID 0. */
 	for (unsigned i = 0; i < weight && request->caller.thread; i++)
-		retry_note_refusal(&request->fs->retries, request->caller.thread, node->nodeid,
-				   now_ms(request));
+		retry_note_refusal(&request->fs->requests.retries, request->caller.thread,
+				   node->nodeid, now_ms(request));
 	request_reply_error(request, ESTALE);
 }
 
@@ -113,7 +113,8 @@ void gone_refuse_lookup(struct request *request, struct node *dir)
 
 static enum retry retry_of_caller(const struct request *request, const struct node *node)
 {
-	return retry_at(&request->fs->retries, request->caller.thread, node, now_ms(request));
+	return retry_at(&request->fs->requests.retries, request->caller.thread, node,
+			now_ms(request));
 }
 
 static void note_retry(const struct request *request, const struct node *node,
@@ -125,7 +126,8 @@ static void note_retry(const struct request *request, const struct node *node,
 		retry = RETRY_OF_STAT;
 	else if (call == CALL_CREATE)
 		retry = RETRY_OF_OPEN;
-	retry_begin(&request->fs->retries, request->caller.thread, retry, node, now_ms(request));
+	retry_begin(&request->fs->requests.retries, request->caller.thread, retry, node,
+		    now_ms(request));
 }
 
 static void retry_getattr(struct request *request, const struct node *node, enum system_call call)
@@ -155,13 +157,13 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 	/* A first try with O_CREAT needs ESTALE: with ENOENT the kernel would create nothing. */
 	if (code == ZK_NONODE && may_create(probe->call) && retry < RETRY_OF_OPEN)
 		error = ESTALE;
-	if (code == ZK_OK &&
-	    (znode_is_shown_as_dir(fs, znode) || probe->node->is_link != node_shows_link(znode)))
+	if (code == ZK_OK && (znode_is_shown_as_dir(fs->cache, znode) ||
+			      probe->node->is_link != znode_shows_link(znode)))
 		error = ESTALE;
 	if (error == ESTALE) {
 		retry_getattr(request, probe->node, probe->call);
 	} else if (error) {
-		retry_end(&fs->retries, request->caller.thread);
+		retry_end(&fs->requests.retries, request->caller.thread);
 		request_reply_error(request, error);
 	} else {
 		if (!probe->node->file)
@@ -174,7 +176,7 @@ static void on_replacement(void *data, int32_t code, int error, struct znode *zn
 /* A retry is shown the file that has the name now. That of a stat does not get here. */
 static void stat_closed_file(struct request *request, struct node *node, enum system_call call)
 {
-	if (node->is_former ||
+	if (node->events.is_former ||
 	    (call != CALL_STAT && retry_of_caller(request, node) != RETRY_NONE)) {
 		probe_begin(&(struct probe){.request = request, .node = node, .call = call},
 			    on_replacement);
@@ -187,25 +189,25 @@ static void stat_closed_file(struct request *request, struct node *node, enum sy
 
 static bool is_open_file(const struct node *node)
 {
-	return node->file || (node->is_replaced && !node->is_former);
+	return node->file || (node->open.is_replaced && !node->events.is_former);
 }
 
 static bool may_be_retry(const struct request *request)
 {
 	return !request->caller.thread ||
-	       retry_was_refused_since(&request->fs->retries, request->caller.thread,
+	       retry_was_refused_since(&request->fs->requests.retries, request->caller.thread,
 				       request->begun_ms - THREAD_DELAY_MS);
 }
 
 static bool may_have_name(const struct node *node)
 {
-	return !node->is_unlinked && fresh_now_ms() < node->named_until_ms;
+	return !node->names.is_unlinked && fresh_now_ms() < node->detached.named_until_ms;
 }
 
 /* The file had its name during this call, and a second ESTALE would reach the program. */
 static bool was_just_found(const struct request *request, const struct node *node)
 {
-	return retry_has_entry(&request->fs->retries, request->caller.thread, node->nodeid,
+	return retry_has_entry(&request->fs->requests.retries, request->caller.thread, node->nodeid,
 			       now_ms(request));
 }
 
@@ -232,7 +234,7 @@ void gone_getattr(struct request *request, struct node *node)
 		return;
 	if (call == CALL_ONCE || (is_open_file(node) && call != CALL_STAT))
 		request_reply_attr(request, node);
-	else if (!is_open_file(node) && node->kind == NODE_FILE && !node->is_misplaced)
+	else if (!is_open_file(node) && node->kind == NODE_FILE && !node->names.is_misplaced)
 		stat_closed_file(request, node, call);
 	else
 		refuse_getattr(request, node, call);

@@ -12,8 +12,8 @@ static bool is_at_path(const struct fs *fs, const struct node *node)
 
 	if (node->attached)
 		return true;
-	dir = node_of_path(fs, zk_path_parent(bytes_of_text(node->path)));
-	return dir && dir->nodeid == node->parent_nodeid && !node->is_misplaced;
+	dir = node_of_path(fs->nodes, zk_path_parent(bytes_of_text(node->path)));
+	return dir && dir->nodeid == node->parent_nodeid && !node->names.is_misplaced;
 }
 
 /* A link that has replaced this one answers for it, so that no path walk fails in between. */
@@ -25,7 +25,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 
 	if (error) {
 		request_reply_error(request, error);
-	} else if (node_shows_link(znode)) {
+	} else if (znode_shows_link(znode)) {
 		confine_answer(request, node->path,
 			       is_at_path(fs, node) ? LINK_AT_PATH : LINK_ADRIFT,
 			       value_data(znode->value));
@@ -33,7 +33,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 		/* ESTALE makes the kernel look the name up again. */
 		request_reply_error(request, ESTALE);
 	}
-	node_drop(fs, node);
+	node_drop(fs->nodes, node);
 	request_drop(request);
 }
 
@@ -47,8 +47,7 @@ void link_read(struct request *request, struct node *node)
 		request_reply_data(request, target.data, bytes_size(target));
 		return;
 	}
-	request_hold(request);
-	node_hold(node);
-	request->data = node;
-	znode_get(request->fs, bytes_of_text(node->path), ZNODE_DATA, on_value, request);
+	request->data = node_hold(node);
+	znode_get(request->fs, bytes_of_text(node->path), ZNODE_DATA, on_value,
+		  request_hold(request));
 }

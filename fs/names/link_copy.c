@@ -2,29 +2,160 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
 
 #include "fs/base/name.h"
 #include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
-#include "fs/cache/root.h"
 #include "fs/core/place.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
 #include "fs/file/ttl.h"
-#include "fs/file/view.h"
+#include "fs/handle/view.h"
 #include "fs/modes/privacy.h"
 #include "fs/names/edit.h"
-#include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
-#include "fs/names/link_guard.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 
 enum { LINK_TRIES_MAX = 100 };
+
+/* ---- the guard ---- */
+
+/*
+ * The directories above a file can keep users away from it, by their modes and by their ACLs. The
+ * guard keeps those users away from a copy elsewhere too.
+ *
+ * No watch reports a setACL, so the directories are read for each copy. Their answers precede the
+ * answer to the question that the caller sends next.
+ */
+struct link_guard {
+	struct fs *fs;
+	uint64_t connection_count;
+	uint64_t acl_count; /* the cache's, when the directories were asked for */
+	/* These are in use: first the directories above the source, then those above the copy. */
+	struct znode **dirs;
+	size_t source_count;
+	size_t count;
+};
+
+static void add_dirs_above(struct link_guard *guard, struct bytes path)
+{
+	while (!fs_is_root(guard->fs, path)) {
+		path = zk_path_parent(path);
+		guard->dirs = mem_realloc(guard->dirs, (guard->count + 1) * sizeof(struct znode *));
+		guard->dirs[guard->count++] = znode_use(fs_cache(guard->fs), path);
+		znode_refresh_acl(fs_cache(guard->fs), path);
+	}
+}
+
+/* Ask for the directories above both paths. Within one directory, nothing is asked. */
+static void link_guard_init(struct link_guard *guard, struct fs *fs, struct bytes from,
+			    struct bytes to)
+{
+	*guard = (struct link_guard){.fs = fs,
+				     .connection_count = fs->session.connection_count,
+				     .acl_count = fs->cache->acl_count};
+	if (bytes_equal(zk_path_parent(from), zk_path_parent(to)))
+		return;
+	add_dirs_above(guard, from);
+	guard->source_count = guard->count;
+	add_dirs_above(guard, to);
+}
+
+/* A zeroed guard is fine. */
+static void link_guard_release(struct link_guard *guard)
+{
+	for (size_t i = 0; i < guard->count; i++)
+		znode_unuse(guard->fs->cache, guard->dirs[i]);
+	free(guard->dirs);
+	*guard = (struct link_guard){0};
+}
+
+/* is_doubted can't tell this, because another link may have asked again since. */
+static bool has_answered(const struct link_guard *guard, const struct znode *dir)
+{
+	return dir->acl.is_known && dir->acl.serial > guard->acl_count;
+}
+
+/* Whether the answers have come, and still hold. If not, begin again. */
+/* A directory above the copy may be gone. The create reports that. */
+static bool link_guard_is_informed(const struct link_guard *guard)
+{
+	for (size_t i = 0; i < guard->count; i++)
+		if (!has_answered(guard, guard->dirs[i]) &&
+		    (i < guard->source_count || guard->dirs[i]->asking.awaits_acl))
+			return false;
+	return guard->connection_count == guard->fs->session.connection_count;
+}
+
+/* Both functions tell whether the directory other keeps out everybody whom dir keeps out. */
+typedef bool (*covers_fn)(const struct fs *fs, const struct znode *other, const struct znode *dir);
+
+static bool mode_covers(const struct fs *fs, const struct znode *other, const struct znode *dir)
+{
+	struct attrs of_other = attrs_shown(&other->attrs, ATTRS_DIR, fs->options);
+	struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, fs->options);
+
+	return attrs_enter_within(&of_other, &of_dir);
+}
+
+static bool acl_covers(const struct fs *fs, const struct znode *other, const struct znode *dir)
+{
+	return protect_allows(&dir->acl.list, &other->acl.list);
+}
+
+static bool is_copy_covered(const struct link_guard *guard, const struct znode *dir,
+			    covers_fn covers)
+{
+	for (size_t i = guard->source_count; i < guard->count; i++) {
+		const struct znode *other = guard->dirs[i];
+
+		if (other == dir || (has_answered(guard, other) && !other->acl.is_refused &&
+				     !dir->acl.is_refused && covers(guard->fs, other, dir)))
+			return true;
+	}
+	return false;
+}
+
+/* The copy gets the ACL of the source. */
+static bool keeps_acl(const struct link_guard *guard, const struct znode *dir,
+		      const struct znode *source)
+{
+	return (!dir->acl.is_refused && acl_covers(guard->fs, source, dir)) ||
+	       is_copy_covered(guard, dir, acl_covers);
+}
+
+/*
+ * Narrow the mode in attrs, which are to be the copy's. False: the copy can't be hidden as well as
+ * source is. The user insider is known to reach the source.
+ */
+static bool link_guard_confine(const struct link_guard *guard, const struct znode *source,
+			       uid_t insider, struct attrs *attrs)
+{
+	enum attrs_type type = attrs_show_link(attrs, &source->stat) ? ATTRS_LINK : ATTRS_FILE;
+	struct attrs shown = attrs_shown(attrs, type, guard->fs->options);
+	mode_t mode = shown.mode;
+
+	for (size_t i = 0; i < guard->source_count; i++) {
+		const struct znode *dir = guard->dirs[i];
+		struct attrs of_dir = attrs_shown(&dir->attrs, ATTRS_DIR, guard->fs->options);
+
+		if (!keeps_acl(guard, dir, source))
+			return false;
+		if (!is_copy_covered(guard, dir, mode_covers) &&
+		    !attrs_confine(&shown, &of_dir, insider))
+			return false;
+	}
+	if (shown.mode == mode)
+		return true;
+	attrs_merge(attrs, &shown);
+	return type != ATTRS_LINK; /* the kernel ignores the mode of a link */
+}
+
+/* ---- one link ---- */
 
 struct linking {
 	struct request *request; /* held */
@@ -53,8 +184,8 @@ static struct bytes to_path(const struct linking *linking)
 static void release(struct linking *linking)
 {
 	link_guard_release(&linking->guard);
-	node_drop(linking->fs, linking->source);
-	node_drop(linking->fs, linking->to_dir);
+	node_drop(linking->fs->nodes, linking->source);
+	node_drop(linking->fs->nodes, linking->to_dir);
 	request_drop(linking->request);
 	free(linking->to);
 	free(linking);
@@ -87,7 +218,7 @@ static void try_again(struct linking *linking)
 /* The reply has no Stat. The kernel gets that of the source, and may not cache it. */
 static void answer(struct linking *linking, zxid_t czxid)
 {
-	struct node *copy = node_get(linking->fs, NODE_FILE, to_path(linking), NULL, czxid);
+	struct node *copy = node_get(linking->fs->nodes, NODE_FILE, to_path(linking), NULL, czxid);
 
 	copy->is_link = linking->source->is_link;
 	copy->attrs = linking->attrs;
@@ -103,13 +234,13 @@ static void succeed(struct linking *linking, const struct zk_reply *reply)
 	struct bytes path = to_path(linking);
 	zxid_t czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid;
 
-	znode_forget(fs, path, ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(fs), path, ZNODE_STAT | ZNODE_DATA);
 	if (linking->stat.data_length == 0)
-		znode_made_as_file(fs, path, czxid);
+		znode_made_as_file(fs_cache(fs), path, czxid);
 	ttl_remember(fs, path, &linking->mode, czxid);
-	znode_listed_anew(fs, path);
-	listing_expect(fs, path, true);
-	predecessors_note_successor(&fs->predecessors, path);
+	znode_listed_anew(fs_cache(fs), path);
+	listing_expect(fs_cache(fs), path, true);
+	predecessors_note_successor(&fs->names.predecessors, path);
 	/* After a caller has stopped waiting, another one may have taken the name in the kernel. */
 	if (!linking->request->answered)
 		answer(linking, czxid);
@@ -160,8 +291,8 @@ static void submit(struct linking *linking, struct bytes value, const struct zk_
 	change_own_begin(fs, ZK_EVENT_NODE_CREATED, to_path(linking));
 	if (!request_submit(linking->request, &multi, on_multi, linking))
 		return;
-	listing_refresh(fs, to_path(linking));
-	znode_refresh(fs, to_path(linking), ZNODE_STAT);
+	listing_refresh(fs_cache(fs), to_path(linking));
+	znode_refresh(fs_cache(fs), to_path(linking), ZNODE_STAT);
 }
 
 /* ---- the source ---- */
@@ -192,8 +323,8 @@ static bool is_source(const struct linking *linking, const struct znode *znode)
 	const struct node *source = linking->source;
 
 	return source->attached && source->czxid == znode->stat.czxid &&
-	       !znode_is_shown_as_dir(linking->fs, znode) &&
-	       source->is_link == node_shows_link(znode);
+	       !znode_is_shown_as_dir(linking->fs->cache, znode) &&
+	       source->is_link == znode_shows_link(znode);
 }
 
 static int take_source(struct linking *linking, const struct znode *znode)
@@ -257,8 +388,8 @@ static void read_source(struct linking *linking)
 
 	link_guard_release(&linking->guard);
 	link_guard_init(&linking->guard, fs, from_path(linking), to_path(linking));
-	znode_refresh_acl(fs, from_path(linking));
-	znode_forget(fs, from_path(linking), ZNODE_STAT);
+	znode_refresh_acl(fs_cache(fs), from_path(linking));
+	znode_forget(fs_cache(fs), from_path(linking), ZNODE_STAT);
 	znode_get(fs, from_path(linking), ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN, on_source,
 		  linking);
 }
@@ -268,7 +399,7 @@ static void on_settled(void *data, int error)
 	struct linking *linking = data;
 
 	/* Shells ignore the error of close(2), and would publish an incomplete file. */
-	if (linking->source->lacks_writes)
+	if (linking->source->open.lacks_writes)
 		error = EIO;
 	if (error)
 		fail(linking, error);
@@ -281,7 +412,7 @@ static bool must_settle(const struct node *source, const struct viewer *caller)
 {
 	if (!source->file)
 		return false;
-	return node_is_unborn(source) || (source->due.has & ATTRS_ACCESS) ||
+	return source->open.is_unborn || (source->open.due.has & ATTRS_ACCESS) ||
 	       viewer_resolve(caller).process == 0 || file_is_written_by(source, caller) ||
 	       view_draft(source->file, caller);
 }
@@ -316,8 +447,8 @@ static int check_place(const struct linking *linking, const struct place *place)
 		return EPERM;
 	if (!zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))))
 		return EINVAL;
-	rival = node_of_path(linking->fs, bytes_of_text(place->path));
-	return rival && node_is_unborn(rival) ? EEXIST : 0;
+	rival = node_of_path(linking->fs->nodes, bytes_of_text(place->path));
+	return rival && rival->open.is_unborn ? EEXIST : 0;
 }
 
 static void on_place(void *data, int error, const struct place *place)
@@ -348,10 +479,9 @@ void link_copy(struct request *request, struct node *source, struct node *to_dir
 		return;
 	}
 	linking = mem_alloc(sizeof(*linking));
-	*linking = (struct linking){
-		.request = request, .fs = request->fs, .source = source, .to_dir = to_dir};
-	request_hold(request);
-	node_hold(source);
-	node_hold(to_dir);
+	*linking = (struct linking){.request = request_hold(request),
+				    .fs = request->fs,
+				    .source = node_hold(source),
+				    .to_dir = node_hold(to_dir)};
 	place_find(request->fs, to_dir, to_shown, on_place, linking);
 }

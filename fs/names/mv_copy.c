@@ -131,13 +131,10 @@ static void on_children(struct request *request, const struct zk_reply *reply, v
 {
 	struct visit *visit = data;
 	struct zk_get_children2_response list = {0};
-	struct jute_reader body = reply->body;
-	int error = reply_errno(reply);
+	int error = reply_children(reply, &list);
 
-	if (!error) {
-		zk_get_children2_response_read(&body, &list);
-		error = body.error ? EIO : judge_children(visit, &list);
-	}
+	if (!error)
+		error = judge_children(visit, &list);
 	if (!error)
 		add_dir(visit->walk, visit->path, &list.children);
 	end_visit(visit, error);
@@ -149,7 +146,7 @@ static void list_children(struct visit *visit)
 	struct zk_request zk_request;
 
 	zk_request_get_children2(&zk_request, bytes_of_text(visit->path), false);
-	if (request->fs->znodes.limits_lists)
+	if (request->fs->cache->limits_lists)
 		zk_request_limit_list(&zk_request,
 				      (struct zk_list_limit){ZNODE_LIST_SIZE_MAX, false});
 	request_submit(request, &zk_request, on_children, visit);
@@ -221,7 +218,7 @@ static void begin_visit(struct walk *walk, char *path)
 	struct zk_request zk_request;
 
 	walk->visit_count++;
-	znode_build_get_acl(walk->request->fs, bytes_of_text(path), &zk_request);
+	znode_build_get_acl(walk->request->fs->cache, bytes_of_text(path), &zk_request);
 	request_submit(walk->request, &zk_request, on_acl,
 		       mem_dup(&(struct visit){walk, path}, sizeof(struct visit)));
 }
@@ -285,16 +282,15 @@ void mv_copy_check(struct request *request, struct bytes from, struct bytes to,
 	struct walk *walk = mem_alloc(sizeof(*walk));
 	struct zk_request zk_request;
 
-	*walk = (struct walk){.request = request,
+	*walk = (struct walk){.request = request_hold(request),
 			      .from = bytes_dup(from),
 			      .to = bytes_dup(to),
 			      .scope = scope,
 			      .then = then,
 			      .data = data};
-	request_hold(request);
 	/* The copy inherits this ACL, and no watch reports a setACL. */
 	if (!bytes_equal_text(to, "/"))
-		znode_refresh_acl(request->fs, zk_path_parent(to));
+		znode_refresh_acl(fs_cache(request->fs), zk_path_parent(to));
 	zk_request_get_acl(&zk_request, to);
 	request_submit(request, &zk_request, on_target_acl, walk);
 }

@@ -1,15 +1,12 @@
 #include "fs/names/namespace.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
-#include "fs/cache/root.h"
-#include "fs/core/inval.h"
 #include "fs/core/place.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
@@ -17,7 +14,6 @@
 #include "fs/file/ttl.h"
 #include "fs/host/call.h"
 #include "fs/lock/lock.h"
-#include "fs/modes/birth.h"
 #include "fs/names/edit.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
@@ -52,20 +48,17 @@ static struct op *op_begin(struct request *request, struct node *dir, const char
 {
 	struct op *op = mem_zalloc(sizeof(*op));
 
-	op->request = request;
+	op->request = request_hold(request);
 	op->fs = request->fs;
-	op->dir = dir;
+	op->dir = node_hold(dir);
 	op->shown = mem_strdup(shown);
-	request_hold(request);
-	node_hold(dir);
 	return op;
 }
 
 static void op_end(struct op *op)
 {
-	if (op->made)
-		node_drop(op->fs, op->made);
-	node_drop(op->fs, op->dir);
+	node_drop(op->fs->nodes, op->made);
+	node_drop(op->fs->nodes, op->dir);
 	request_drop(op->request);
 	free(op->shown);
 	free(op->path);
@@ -122,9 +115,9 @@ static struct bytes op_path(const struct op *op)
 
 static struct node *unborn_node(const struct fs *fs, enum node_kind kind, struct bytes path)
 {
-	struct node *node = node_of_key(fs, kind, path, NULL);
+	struct node *node = node_of_key(fs->nodes, kind, path, NULL);
 
-	return node && node_is_unborn(node) ? node : NULL;
+	return node && node->open.is_unborn ? node : NULL;
 }
 
 /*
@@ -140,7 +133,7 @@ static bool is_found_by_mode(const struct op *op, const struct znode *znode)
 		return false;
 	if (op->mode.ephemeral)
 		return znode->stat.ephemeral_owner == session_id;
-	return op->mode.container && znode_is_shown_as_dir(op->fs, znode);
+	return op->mode.container && znode_is_shown_as_dir(op->fs->cache, znode);
 }
 
 /*
@@ -151,9 +144,9 @@ static void note_missing(struct fs *fs, pid_t thread)
 {
 	msec_t now_ms = loop_now_ms(fs->loop);
 
-	if (retry_of(&fs->retries, thread, now_ms) >= RETRY_OF_OPEN &&
+	if (retry_of(&fs->requests.retries, thread, now_ms) >= RETRY_OF_OPEN &&
 	    call_of_thread(thread) != CALL_CREATE)
-		retry_begin(&fs->retries, thread, RETRY_PERHAPS, NULL, now_ms);
+		retry_begin(&fs->requests.retries, thread, RETRY_PERHAPS, NULL, now_ms);
 }
 
 /* Whether the kernel has checked the mode of a directory that has been replaced since. */
@@ -164,7 +157,7 @@ static bool has_passed_other_dir(const struct op *op)
 
 static void answer_found(struct op *op, struct node *node)
 {
-	node->is_claimed |= op->mode.ephemeral;
+	node->names.is_claimed |= op->mode.ephemeral;
 	op_entry(op, node);
 }
 
@@ -177,8 +170,8 @@ static void on_lookup_znode(void *data, int32_t code, int error, struct znode *z
 		error = ESTALE;
 	if (error && !unborn)
 		note_missing(op->fs, op->request->caller.thread);
-	if (!error && !node_shows_dir(op->fs, znode))
-		retry_note_found(&op->fs->retries, op->request->caller.thread);
+	if (!error && !node_shows_dir(op->fs->nodes, znode))
+		retry_note_found(&op->fs->requests.retries, op->request->caller.thread);
 	if (unborn && error && !op->mode.ephemeral)
 		op_entry(op, unborn);
 	else if (error)
@@ -202,7 +195,7 @@ static void on_lookup_data(void *data, int32_t code, int error, struct znode *zn
 		 znode->value->is_null)
 		op_fail(op, ENOENT);
 	else
-		op_entry(op, node_get(op->fs, NODE_DATA, op_path(op), NULL, 0));
+		op_entry(op, node_get(op->fs->nodes, NODE_DATA, op_path(op), NULL, 0));
 }
 
 static void lookup_znode(struct op *op)
@@ -214,10 +207,10 @@ static void lookup_znode(struct op *op)
 	} else if (op->mode.tethered ||
 		   (op->has_mode && !op->mode.ephemeral && !op->mode.container)) {
 		op_fail(op, ENOENT);
-	} else if (listing_lacks(op->fs, op_path(op))) {
+	} else if (listing_lacks(fs_cache(op->fs), op_path(op))) {
 		on_lookup_znode(op, ZK_NONODE, ENOENT, NULL);
 	} else {
-		if (!listing_renew(op->fs, op_path(op)))
+		if (!listing_renew(fs_cache(op->fs), op_path(op)))
 			ahead_lookup(op->fs, op->dir, op_path(op));
 		znode_get_shown(op->fs, op_path(op), on_lookup_znode, op);
 	}
@@ -242,13 +235,15 @@ static void on_lookup_place(void *data, int error, const struct place *place)
 		znode_get(fs, op_path(op), ZNODE_DATA, on_lookup_data, op);
 		return;
 	case PLACE_MODE:
-		op_entry(op, node_get(fs, NODE_MODE, bytes_of_text(place->path), &place->mode, 0));
+		op_entry(op, node_get(fs->nodes, NODE_MODE, bytes_of_text(place->path),
+				      &place->mode, 0));
 		return;
 	case PLACE_ZKFS:
-		op_entry(op, node_get(fs, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0));
+		op_entry(op, node_get(fs->nodes, NODE_ZKFS, bytes_of_text(fs->root_path), NULL, 0));
 		return;
 	case PLACE_IN_ZKFS:
-		op_entry(op, node_get(fs, place->node_kind, bytes_of_text(fs->root_path), NULL, 0));
+		op_entry(op, node_get(fs->nodes, place->node_kind, bytes_of_text(fs->root_path),
+				      NULL, 0));
 		return;
 	}
 }
@@ -260,9 +255,16 @@ void namespace_lookup(struct request *request, struct node *dir, const char *sho
 
 /* ---- making ---- */
 
-/* Refuse a path that no znode can have; the server would do so after a round trip. */
-static int check_new_path(const struct place *place)
+/*
+ * Refuse a path that no znode can have; the server would do so after a round trip. error is that of
+ * place_find.
+ */
+static int check_new_path(const struct op *op, int error, const struct place *place)
 {
+	if (op->dir->kind == NODE_ZKFS)
+		return EPERM;
+	if (error)
+		return error;
 	if (place->kind != PLACE_ZNODE)
 		return place->kind == PLACE_DATA ? 0 : EPERM;
 	return zk_path_name_is_valid(zk_path_name(bytes_of_text(place->path))) ? 0 : EINVAL;
@@ -302,8 +304,8 @@ static void op_prepare_birth(struct op *op, const struct place *place, void (*th
 		return;
 	}
 	/* Each create outdates the Stat of the directory, but not its ACL. */
-	dir = znode_peek(op->fs, zk_path_parent(op_path(op)));
-	if (dir && znode_is_fresh(op->fs, dir))
+	dir = znode_peek(fs_cache(op->fs), zk_path_parent(op_path(op)));
+	if (dir && znode_is_fresh(fs_cache(op->fs), dir))
 		on_dir_of_birth(op, ZK_OK, 0, dir);
 	else
 		znode_get(op->fs, zk_path_parent(op_path(op)), ZNODE_STAT, on_dir_of_birth, op);
@@ -353,10 +355,7 @@ static void on_create_place(void *data, int error, const struct place *place)
 {
 	struct op *op = data;
 
-	if (op->dir->kind == NODE_ZKFS)
-		error = EPERM;
-	if (!error)
-		error = check_new_path(place);
+	error = check_new_path(op, error, place);
 	/* A tether needs a descriptor. */
 	if (!error && place->mode.tethered && op->is_mknod)
 		error = EPERM;
@@ -415,12 +414,11 @@ static void on_made(struct request *request, const struct zk_reply *reply, void 
 			op_fail(op, error);
 		return;
 	}
-	znode_created(fs, created.path, bytes_of_text(op->target), &created.stat);
-	znode_acl_set(fs, created.path, &op->birth.acls, &created.stat);
+	znode_created(fs_cache(fs), created.path, bytes_of_text(op->target), &created.stat);
+	znode_acl_set(fs_cache(fs), created.path, &op->birth.acls, &created.stat);
 	ttl_remember(fs, created.path, &op->mode, created.stat.czxid);
-	op->made = node_get(fs, op->target ? NODE_FILE : NODE_DIR, created.path, NULL,
-			    created.stat.czxid);
-	node_hold(op->made);
+	op->made = node_hold(node_get(fs->nodes, op->target ? NODE_FILE : NODE_DIR, created.path,
+				      NULL, created.stat.czxid));
 	/* This is how `cp -r` begins a directory: see is_unchosen_mode in attr.c. */
 	if (request->caller.umask == 002 && op->file_mode == (S_IFDIR | 0755))
 		birth_note_creator(&op->birth, op->made, &request->caller);
@@ -456,10 +454,7 @@ static void on_mkdir_place(void *data, int error, const struct place *place)
 {
 	struct op *op = data;
 
-	if (op->dir->kind == NODE_ZKFS)
-		error = EPERM;
-	if (!error)
-		error = check_new_path(place);
+	error = check_new_path(op, error, place);
 	/* An ephemeral can't have children; .data is no znode of its own. */
 	if (!error && (place->kind == PLACE_DATA || (place->has_mode && place->mode.ephemeral)))
 		error = EPERM;
@@ -488,10 +483,7 @@ static void on_symlink_place(void *data, int error, const struct place *place)
 {
 	struct op *op = data;
 
-	if (op->dir->kind == NODE_ZKFS)
-		error = EPERM;
-	if (!error)
-		error = check_new_path(place);
+	error = check_new_path(op, error, place);
 	if (!error && (place->kind == PLACE_DATA || place->mode.container || place->mode.tethered))
 		error = EPERM;
 	if (error)
@@ -526,25 +518,25 @@ void namespace_unlinked(struct fs *fs, struct node *node)
 	if (!node)
 		return;
 	node_hold(node);
-	node->is_unlinked = true;
+	node->names.is_unlinked = true;
 	file_unlinked(node);
-	node_detach(fs, node);
-	node_drop(fs, node);
+	node_detach(fs->nodes, node);
+	node_drop(fs->nodes, node);
 }
 
 /* The znode of path was deleted by this mount. */
 static void removed(struct fs *fs, struct bytes path)
 {
-	znode_deleted(fs, path);
-	namespace_unlinked(fs, node_of_key(fs, NODE_DATA, path, NULL));
-	namespace_unlinked(fs, node_of_path(fs, path));
+	znode_deleted(fs_cache(fs), path);
+	namespace_unlinked(fs, node_of_key(fs->nodes, NODE_DATA, path, NULL));
+	namespace_unlinked(fs, node_of_path(fs->nodes, path));
 }
 
 static void submit_delete(struct op *op, struct zk_request *zk_request, request_then_fn then)
 {
 	change_own_begin(op->fs, ZK_EVENT_NODE_DELETED, op_path(op));
 	if (request_submit(op->request, zk_request, then, op))
-		listing_refresh(op->fs, op_path(op));
+		listing_refresh(fs_cache(op->fs), op_path(op));
 }
 
 static void end_unlink(struct op *op, int error)
@@ -590,14 +582,14 @@ static void unlink_locked(struct op *op, const struct node *node)
 /* The node through which the caller has the znode's lock: node, a former inode, or NULL. */
 static const struct node *find_locked(const struct op *op, const struct node *node)
 {
-	const struct znode *znode = znode_peek(op->fs, op_path(op));
+	const struct znode *znode = znode_peek(fs_cache(op->fs), op_path(op));
 
 	if (node && lock_is_of(node, &op->request->caller))
 		return node;
 	if (!znode)
 		return NULL;
 	list_for_each (&znode->formers, at) {
-		const struct node *former = list_item(at, struct node, former_link);
+		const struct node *former = list_item(at, struct node, events.former_link);
 
 		if (lock_is_of(former, &op->request->caller))
 			return former;
@@ -607,11 +599,11 @@ static const struct node *find_locked(const struct op *op, const struct node *no
 
 static void unlink_znode(struct op *op)
 {
-	struct node *node = node_of_path(op->fs, op_path(op));
+	struct node *node = node_of_path(op->fs->nodes, op_path(op));
 	const struct node *locked;
 	struct zk_request zk_request;
 
-	if (node && node_is_unborn(node)) {
+	if (node && node->open.is_unborn) {
 		namespace_unlinked(op->fs, node);
 		op_fail(op, 0);
 		return;
@@ -641,8 +633,8 @@ static void on_data_removed(struct request *request, const struct zk_reply *repl
 	int error = reply_errno(reply);
 
 	if (!error) {
-		znode_set_replied(fs, op_path(op), BYTES_NULL, reply);
-		namespace_unlinked(fs, node_of_key(fs, NODE_DATA, op_path(op), NULL));
+		znode_set_replied(fs_cache(fs), op_path(op), BYTES_NULL, reply);
+		namespace_unlinked(fs, node_of_key(fs->nodes, NODE_DATA, op_path(op), NULL));
 	}
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op), !error);
 	op_fail(op, error);
@@ -703,7 +695,7 @@ static void on_rmdir_done(struct request *request, const struct zk_reply *reply,
 		removed(op->fs, op_path(op));
 	change_own_end(op->fs, ZK_EVENT_NODE_DELETED, op_path(op), !error);
 	if (reply->code == ZK_BADVERSION && ++op->tries < RMDIR_TRIES_MAX) {
-		znode_forget(op->fs, op_path(op), ZNODE_STAT | ZNODE_DATA);
+		znode_forget(fs_cache(op->fs), op_path(op), ZNODE_STAT | ZNODE_DATA);
 		znode_get(op->fs, op_path(op), ZNODE_STAT, on_rmdir_stat, op);
 		return;
 	}
@@ -749,7 +741,7 @@ static void on_rmdir_place(void *data, int error, const struct place *place)
 		return;
 	}
 	op_take_place(op, place);
-	node = node_of_path(op->fs, op_path(op));
+	node = node_of_path(op->fs->nodes, op_path(op));
 	if (node && !node_is_dir(node))
 		op_fail(op, ENOTDIR);
 	else if (node)

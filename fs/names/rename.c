@@ -15,7 +15,7 @@
  *
  * An edit (fs/names/edit.h) keeps the target's ACL, unless the new file's mode is more private. Any
  * other rename keeps it if it has no more readers than the source's. Both compare the base of the
- * ACLs (fs/modes/privacy.h). rename_kind.c chooses the lifetime of the target.
+ * ACLs (fs/modes/privacy.h).
  *
  * Before the source is deleted, a rename marker is created and deleted where the target can have
  * one (src/zk/rename_marker.h).
@@ -49,7 +49,6 @@
 #include "fs/file/temporary.h"
 #include "fs/modes/privacy.h"
 #include "fs/names/edit.h"
-#include "fs/names/edit_warn.h"
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
@@ -62,10 +61,10 @@ static void release(struct renaming *renaming)
 
 	if (renaming->source) {
 		temporary_resume(fs, renaming->source);
-		node_drop(fs, renaming->source);
+		node_drop(fs->nodes, renaming->source);
 	}
-	node_drop(fs, renaming->dir);
-	node_drop(fs, renaming->to_dir);
+	node_drop(fs->nodes, renaming->dir);
+	node_drop(fs->nodes, renaming->to_dir);
 	predecessor_drop(renaming->moved);
 	predecessor_drop(renaming->replaced);
 	value_drop(renaming->value);
@@ -77,7 +76,7 @@ static void release(struct renaming *renaming)
 	free(renaming);
 }
 
-void rename_finish(struct renaming *renaming, int error)
+static void rename_finish(struct renaming *renaming, int error)
 {
 	request_reply_error(renaming->request, error);
 	release(renaming);
@@ -99,7 +98,7 @@ static bool is_foreign(const struct renaming *renaming, const struct zk_stat *st
 /* Unlike an editor, mv(1) asks for a free name with RENAME_NOREPLACE. */
 static void note_immovable(struct renaming *renaming)
 {
-	if (!renaming->flags && !node_of_path(renaming->fs, to_path(renaming)))
+	if (!renaming->flags && !node_of_path(renaming->fs->nodes, to_path(renaming)))
 		edit_note_immovable(renaming->fs, renaming->moved, to_path(renaming));
 }
 
@@ -113,13 +112,65 @@ static void set_replaced(struct renaming *renaming, struct predecessor *replaced
 		renaming->attrs.mode &= ~(mode_t)S_ISVTX;
 }
 
+/* ---- the lifetime: the source has been read ---- */
+
+/*
+ * The lifetime of a renamed file. It is the first of these that exists:
+ *
+ *	1. that of the mode directory into which the file is moved
+ *	2. that of the source, if it is a container or has a TTL
+ *	3. that of the file that it replaces
+ *	4. that of the source
+ *
+ * Programs prepare a value in an ephemeral file, so that a crash leaves nothing. So only a new
+ * plain name takes that lifetime.
+ */
+
+/* Return EPERM if the target can't have the lifetime of the source, or 0. */
+static int check_kind(const struct renaming *renaming)
+{
+	if (renaming->target == TARGET_DATA && zk_kind_is_removable(renaming->moved->kind))
+		return EPERM;
+	/* No container is sequential. */
+	if (renaming->mode.sequential && renaming->moved->kind.is_container &&
+	    !renaming->is_lifetime_given)
+		return EPERM;
+	return 0;
+}
+
+/* Return whether an existing target must be created again to get that lifetime. */
+static bool changes_kind(const struct renaming *renaming)
+{
+	struct zk_kind new = renaming->moved->kind;
+	struct zk_kind old = renaming->replaced->kind;
+
+	return zk_kind_is_removable(new) &&
+	       (new.is_container != old.is_container || new.ttl_ms != old.ttl_ms);
+}
+
+/* Put the lifetime of a target that is created into renaming->mode. */
+static void choose_kind(struct renaming *renaming)
+{
+	const struct predecessor *old = renaming->replaced;
+	const struct predecessor *model = renaming->moved;
+	struct create_mode *mode = &renaming->mode;
+
+	if (renaming->is_lifetime_given)
+		return;
+	if (old && !zk_kind_is_removable(model->kind))
+		model = old;
+	mode->container = model->kind.is_container;
+	mode->ttl_ms = model->kind.ttl_ms;
+	mode->ephemeral = renaming->target != TARGET_MODE && model->stat.ephemeral_owner != 0;
+}
+
 /* ---- the ACLs ---- */
 
 static void create_target(struct renaming *renaming)
 {
 	const struct predecessor *old = renaming->replaced;
 
-	rename_choose_kind(renaming);
+	choose_kind(renaming);
 	if (old && renaming->target == TARGET_EXPOSED && is_foreign(renaming, &old->stat)) {
 		edit_warn(renaming->fs, renaming->to,
 			  "a rename can't give it another mode, owner or ACL, because it is an "
@@ -260,7 +311,7 @@ static void replace_with_old_acl(struct renaming *renaming, const struct predece
 	compose(renaming, &old->acls, &of_old, keeps_narrowing(renaming, old));
 	source = shown_of(renaming, &renaming->attrs);
 	if (old->is_acl_hidden ||
-	    (!rename_changes_kind(renaming) && !attrs_differences(&source, &target) &&
+	    (!changes_kind(renaming) && !attrs_differences(&source, &target) &&
 	     protect_is_same(&renaming->acls, &old->acls))) {
 		/* A time that nobody has set must not give the target its first attributes. */
 		if (!old->attrs.has && !renaming->has_stored_time &&
@@ -352,8 +403,8 @@ static void choose_acls(struct renaming *renaming)
 /* Make the next znode_get of path wait for an ACL that is read now. */
 static void distrust_acl(struct fs *fs, struct bytes path)
 {
-	znode_refresh_acl(fs, path);
-	znode_forget(fs, path, ZNODE_STAT);
+	znode_refresh_acl(fs_cache(fs), path);
+	znode_forget(fs_cache(fs), path, ZNODE_STAT);
 }
 
 /* ---- looking at source and target ---- */
@@ -385,7 +436,7 @@ static void on_target(void *data, int32_t code, int error, struct znode *znode)
 		rename_finish(renaming, error);
 	} else if (renaming->flags & RENAME_NOREPLACE) {
 		rename_finish(renaming, EEXIST);
-	} else if (node_shows_dir(renaming->fs, znode)) {
+	} else if (node_shows_dir(renaming->fs->nodes, znode)) {
 		rename_finish(renaming, EISDIR);
 	} else {
 		renaming->target = TARGET_FILE;
@@ -414,15 +465,15 @@ static void look_at_target(struct renaming *renaming)
 		choose_acls(renaming);
 		return;
 	}
-	node = node_of_path(fs, to_path(renaming));
-	if (node && node_is_unborn(node)) {
+	node = node_of_path(fs->nodes, to_path(renaming));
+	if (node && node->open.is_unborn) {
 		if (renaming->flags & RENAME_NOREPLACE)
 			rename_finish(renaming, EEXIST);
 		else
 			file_settle(node, on_target_settled, renaming);
 		return;
 	}
-	if (listing_lacks(fs, to_path(renaming)))
+	if (listing_lacks(fs_cache(fs), to_path(renaming)))
 		on_target(renaming, ZK_NONODE, ENOENT, NULL);
 	else
 		znode_get_shown(fs, to_path(renaming), on_target, renaming);
@@ -442,7 +493,7 @@ static void take_source_attrs(struct renaming *renaming, const struct znode *zno
 	if (edit_is_temporary(renaming->moved) && !renaming->has_stored_time)
 		attrs.has &= ~(unsigned)ATTRS_MTIME;
 	if (renaming->source)
-		attrs = attrs_after(&attrs, &renaming->source->due, source_type(renaming),
+		attrs = attrs_after(&attrs, &renaming->source->open.due, source_type(renaming),
 				    renaming->fs->options);
 	if (znode->stat.ephemeral_owner)
 		attrs.mode &= ~(mode_t)S_ISVTX;
@@ -480,7 +531,7 @@ static void on_source(void *data, int32_t code, int error, struct znode *znode)
 	if (renaming->target == TARGET_DATA && source_type(renaming) == ATTRS_LINK)
 		error = EPERM;
 	else
-		error = rename_check_kind(renaming);
+		error = check_kind(renaming);
 	if (error)
 		rename_finish(renaming, error);
 	else
@@ -491,7 +542,7 @@ static bool may_have_target(const struct renaming *renaming)
 {
 	if (renaming->target == TARGET_DATA || renaming->target == TARGET_MODE)
 		return renaming->target == TARGET_DATA;
-	return !listing_lacks(renaming->fs, to_path(renaming));
+	return !listing_lacks(fs_cache(renaming->fs), to_path(renaming));
 }
 
 /* The questions about the target go out with those about the source. */
@@ -500,10 +551,10 @@ static void read_source(struct renaming *renaming)
 	struct fs *fs = renaming->fs;
 
 	distrust_acl(fs, from_path(renaming));
-	znode_refresh(fs, from_path(renaming), ZNODE_DATA);
+	znode_refresh(fs_cache(fs), from_path(renaming), ZNODE_DATA);
 	if (may_have_target(renaming)) {
 		distrust_acl(fs, to_path(renaming));
-		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
+		znode_refresh(fs_cache(fs), to_path(renaming), ZNODE_STAT);
 	}
 	znode_get(fs, from_path(renaming), ZNODE_DATA, on_source, renaming);
 }
@@ -513,7 +564,7 @@ static void on_source_settled(void *data, int error)
 	struct renaming *renaming = data;
 
 	/* Shells ignore the error of close(2), and would put an incomplete file in place. */
-	if (renaming->source && renaming->source->lacks_writes)
+	if (renaming->source && renaming->source->open.lacks_writes)
 		error = EIO;
 	if (error) {
 		rename_finish(renaming, error);
@@ -522,10 +573,16 @@ static void on_source_settled(void *data, int error)
 	read_source(renaming);
 }
 
-void rename_begin_again(struct renaming *renaming)
+static void on_outcome(void *data, int error)
 {
+	struct renaming *renaming = data;
+
+	if (error != RENAME_AGAIN) {
+		rename_finish(renaming, error);
+		return;
+	}
 	renaming->tries++;
-	znode_forget(renaming->fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(renaming->fs), to_path(renaming), ZNODE_STAT | ZNODE_DATA);
 	read_source(renaming);
 }
 
@@ -572,7 +629,7 @@ static void on_turn(void *data, int error)
 		rename_finish(renaming, EPERM);
 	else if (renaming->flags & RENAME_EXCHANGE)
 		rename_tree(renaming);
-	else if (renaming->must_copy && !(renaming->source && node_is_unborn(renaming->source)))
+	else if (renaming->must_copy && !(renaming->source && renaming->source->open.is_unborn))
 		rename_leave_to_copy(renaming);
 	else if (renaming->source && node_is_dir(renaming->source))
 		rename_tree(renaming);
@@ -613,7 +670,7 @@ static int take_source(struct renaming *renaming, const struct place *place)
 	    zk_path_is_system(bytes_of_text(place->path)))
 		return EPERM;
 	renaming->from = mem_strdup(place->path);
-	renaming->source = node_of_path(renaming->fs, from_path(renaming));
+	renaming->source = node_of_path(renaming->fs->nodes, from_path(renaming));
 	if (renaming->source)
 		node_hold(renaming->source);
 	return 0;
@@ -649,14 +706,12 @@ void namespace_rename(struct request *request, struct node *dir, const char *sho
 	}
 	renaming = mem_zalloc(sizeof(*renaming));
 	buf_init(&renaming->acl_memory, SIZE_MAX); /* a reply bounds it */
-	renaming->request = request;
+	renaming->request = request_hold(request);
 	renaming->fs = request->fs;
-	renaming->dir = dir;
-	renaming->to_dir = to_dir;
+	renaming->then = on_outcome;
+	renaming->dir = node_hold(dir);
+	renaming->to_dir = node_hold(to_dir);
 	renaming->to_shown = mem_strdup(to_shown);
 	renaming->flags = flags;
-	request_hold(request);
-	node_hold(dir);
-	node_hold(to_dir);
 	place_find(renaming->fs, dir, shown, on_from_place, renaming);
 }

@@ -18,6 +18,7 @@ enum target {
 struct renaming {
 	struct request *request;
 	struct fs *fs;
+	void (*then)(void *renaming, int error);
 	struct node *dir;    /* held */
 	struct node *to_dir; /* held */
 	char *to_shown;
@@ -71,23 +72,9 @@ static inline enum zk_event_type target_event(const struct renaming *renaming)
 	return sets ? ZK_EVENT_NODE_DATA_CHANGED : ZK_EVENT_NODE_CREATED;
 }
 
-/* ---- rename_kind.c: the source has been read ---- */
+/* ---- rename_multi.c: renaming->then gets 0, an errno or RENAME_AGAIN ---- */
 
-/* Return EPERM if the target can't have the lifetime of the source, or 0. */
-int rename_check_kind(const struct renaming *renaming);
-/* Return whether an existing target must be created again to get that lifetime. */
-bool rename_changes_kind(const struct renaming *renaming);
-/* Put the lifetime of a target that is created into renaming->mode. */
-void rename_choose_kind(struct renaming *renaming);
-
-/* ---- rename.c ---- */
-
-/* Answer the caller, and free the renaming. */
-void rename_finish(struct renaming *renaming, int error);
-/* Read source and target again, from the server. */
-void rename_begin_again(struct renaming *renaming);
-
-/* ---- rename_multi.c ---- */
+enum { RENAME_AGAIN = -1 }; /* source and target must be read again */
 
 void rename_submit(struct renaming *renaming);
 /* Finish with EXDEV, unless the copy that mv(1) would make loses something (mv_copy.h). */

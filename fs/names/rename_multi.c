@@ -30,8 +30,8 @@ static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid
 {
 	struct fs *fs = renaming->fs;
 	struct node *replaced = renaming->target == TARGET_DATA
-					? node_of_key(fs, NODE_DATA, path, NULL)
-					: node_of_path(fs, path);
+					? node_of_key(fs->nodes, NODE_DATA, path, NULL)
+					: node_of_path(fs->nodes, path);
 
 	if (replaced != renaming->source)
 		namespace_unlinked(fs, replaced);
@@ -41,24 +41,25 @@ static void move_node(struct renaming *renaming, struct bytes path, zxid_t czxid
 	case TARGET_ABSENT:
 	case TARGET_FILE:
 	case TARGET_EXPOSED:
-		node_move(fs, renaming->source, path, czxid);
+		node_move(fs->nodes, renaming->source, path, czxid);
 		return;
 	case TARGET_MODE:
 		if (!renaming->mode.sequential) {
-			node_move(fs, renaming->source, path, czxid);
-			renaming->source->is_claimed = renaming->mode.ephemeral;
+			node_move(fs->nodes, renaming->source, path, czxid);
+			renaming->source->names.is_claimed = renaming->mode.ephemeral;
 			break;
 		}
 		/* The name that the kernel has it under is free for the next file. */
 		if (renaming->source->file)
-			file_move(renaming->source, node_get(fs, NODE_FILE, path, NULL, czxid));
-		node_detach(fs, renaming->source);
-		renaming->source->is_misplaced = true;
+			file_move(renaming->source,
+				  node_get(fs->nodes, NODE_FILE, path, NULL, czxid));
+		node_detach(fs->nodes, renaming->source);
+		renaming->source->names.is_misplaced = true;
 		break;
 	case TARGET_DATA:
 		/* The inode of a file can't become that of .data. */
 		namespace_unlinked(fs, renaming->source);
-		renaming->source->is_misplaced = true;
+		renaming->source->names.is_misplaced = true;
 		break;
 	}
 	/* ESTALE tells the kernel at once that the entry is outdated, and this removes it. */
@@ -95,14 +96,14 @@ static void target_set(struct renaming *renaming, const struct zk_reply *reply)
 	(void)reply_stat(&set, &stat); /* czxid 0: not known */
 	renaming->set_mzxid = stat.mzxid;
 	renaming->set_aversion = stat.aversion;
-	znode_set_replied(fs, to_path(renaming), value_data(renaming->value), &set);
+	znode_set_replied(fs_cache(fs), to_path(renaming), value_data(renaming->value), &set);
 	file_renamed(renaming->source, renaming->value, stat.mzxid);
 	move_node(renaming, to_path(renaming), stat.czxid);
 	change_own_end(fs, ZK_EVENT_NODE_DELETED, from_path(renaming), true);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, to_path(renaming), true);
 	/* The Stat in the reply does not show the rename marker yet. */
 	if (renaming->has_marker)
-		znode_forget(fs, to_path(renaming), ZNODE_STAT);
+		znode_forget(fs_cache(fs), to_path(renaming), ZNODE_STAT);
 }
 
 /* The target has the source's ACL, so whether it may be read isn't known: nothing is kept. */
@@ -115,14 +116,14 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 
 	renaming->to = given ? given : mem_strdup(asked);
 	if (renaming->target == TARGET_EXPOSED)
-		znode_deleted(fs, to_path(renaming));
-	znode_forget(fs, to_path(renaming), ZNODE_STAT | ZNODE_DATA);
+		znode_deleted(fs_cache(fs), to_path(renaming));
+	znode_forget(fs_cache(fs), to_path(renaming), ZNODE_STAT | ZNODE_DATA);
 	if (renaming->value->size == 0)
-		znode_made_as_file(fs, to_path(renaming), czxid);
+		znode_made_as_file(fs_cache(fs), to_path(renaming), czxid);
 	ttl_remember(fs, to_path(renaming), &renaming->mode, czxid);
-	znode_listed_anew(fs, to_path(renaming));
-	listing_expect(fs, to_path(renaming), true);
-	predecessors_note_successor(&fs->predecessors, to_path(renaming));
+	znode_listed_anew(fs_cache(fs), to_path(renaming));
+	listing_expect(fs_cache(fs), to_path(renaming), true);
+	predecessors_note_successor(&fs->names.predecessors, to_path(renaming));
 	file_renamed(renaming->source, renaming->value, czxid);
 	/* A temporary file that has only got a new name is still one. */
 	if (renaming->source && renaming->target == TARGET_ABSENT && !renaming->replaced &&
@@ -141,7 +142,9 @@ static void target_created(struct renaming *renaming, const struct zk_reply *rep
 /* The rename has succeeded, whatever becomes of the time. */
 static void on_time_kept(void *data, int error)
 {
-	rename_finish(data, 0);
+	struct renaming *renaming = data;
+
+	renaming->then(renaming, 0);
 }
 
 static void succeed_now(struct request *request, int error)
@@ -166,13 +169,13 @@ static void keep_time(struct renaming *renaming)
 static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 {
 	edit_note_renamed(renaming->fs, renaming->moved, to_path(renaming));
-	znode_deleted(renaming->fs, from_path(renaming));
+	znode_deleted(fs_cache(renaming->fs), from_path(renaming));
 	if (target_event(renaming) == ZK_EVENT_NODE_CREATED)
 		target_created(renaming, reply);
 	else
 		target_set(renaming, reply);
 	/* The file may have the lifetime or the mode of the one that it has replaced. */
-	if (renaming->source && (renaming->replaced || renaming->source->due.has))
+	if (renaming->source && (renaming->replaced || renaming->source->open.due.has))
 		inval_inode(renaming->fs, renaming->source->nodeid);
 	/* Others may just have made a directory of the source, or of the target. */
 	if (renaming->source && renaming->source->attached &&
@@ -184,7 +187,7 @@ static void renamed(struct renaming *renaming, const struct zk_reply *reply)
 	    renaming->source->attached)
 		keep_time(renaming);
 	else
-		rename_finish(renaming, 0);
+		renaming->then(renaming, 0);
 }
 
 /* Whether the multi failed by a change. */
@@ -224,31 +227,23 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
 	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
 	if (is_target_replaced(renaming, code, at) && renaming->target_tries++ < TARGET_TRIES_MAX) {
-		rename_begin_again(renaming);
-		return;
+		error = RENAME_AGAIN;
+	} else if (reply->outcome == ZK_OUTCOME_REPLIED && at < renaming->target_at) {
+		renaming->omits_notice = true; /* a quota may forbid the notice */
+		error = RENAME_AGAIN;
+	} else if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_marker &&
+		   at < renaming->source_at && at + MARKER_OPERATIONS >= renaming->source_at) {
+		renaming->omits_marker = true; /* the target's ACL or a quota may forbid it */
+		error = RENAME_AGAIN;
+	} else if (reply->outcome == ZK_OUTCOME_NOT_SENT ||
+		   skip_after_refusal(&renaming->skips, code) ||
+		   (reply->outcome == ZK_OUTCOME_REPLIED &&
+		    is_worth_another_try(renaming, code, at))) {
+		error = RENAME_AGAIN;
+	} else if (code == ZK_NOTEMPTY) {
+		error = EBUSY; /* the children of a file are lock contenders */
 	}
-	/* A quota may forbid the notice. */
-	if (reply->outcome == ZK_OUTCOME_REPLIED && at < renaming->target_at) {
-		renaming->omits_notice = true;
-		rename_begin_again(renaming);
-		return;
-	}
-	/* The target's ACL or a quota may forbid the rename marker. */
-	if (reply->outcome == ZK_OUTCOME_REPLIED && renaming->has_marker &&
-	    at < renaming->source_at && at + MARKER_OPERATIONS >= renaming->source_at) {
-		renaming->omits_marker = true;
-		rename_begin_again(renaming);
-		return;
-	}
-	if (reply->outcome == ZK_OUTCOME_NOT_SENT || skip_after_refusal(&renaming->skips, code) ||
-	    (reply->outcome == ZK_OUTCOME_REPLIED && is_worth_another_try(renaming, code, at))) {
-		rename_begin_again(renaming);
-		return;
-	}
-	/* The children of a file are lock contenders. */
-	if (code == ZK_NOTEMPTY)
-		error = EBUSY;
-	rename_finish(renaming, error);
+	renaming->then(renaming, error);
 }
 
 /* ---- the multi ---- */
@@ -345,11 +340,6 @@ static void build(struct renaming *renaming, struct zk_request *ret_request)
 	zk_request_multi_end(ret_request);
 }
 
-static void on_copy_checked(void *data, int error)
-{
-	rename_finish(data, error);
-}
-
 void rename_leave_to_copy(struct renaming *renaming)
 {
 	enum mv_copy_scope scope = renaming->is_from_data        ? MV_COPY_VALUE
@@ -357,7 +347,7 @@ void rename_leave_to_copy(struct renaming *renaming)
 								 : MV_COPY_ALL;
 
 	mv_copy_check(renaming->request, from_path(renaming), to_path(renaming), scope,
-		      on_copy_checked, renaming);
+		      renaming->then, renaming);
 }
 
 /* The kernel asks for the directories next, and often for the target. */
@@ -365,11 +355,11 @@ static void refresh_after_multi(struct renaming *renaming)
 {
 	struct fs *fs = renaming->fs;
 
-	listing_refresh(fs, from_path(renaming));
+	listing_refresh(fs_cache(fs), from_path(renaming));
 	if (renaming->target != TARGET_DATA)
-		listing_refresh(fs, to_path(renaming));
+		listing_refresh(fs_cache(fs), to_path(renaming));
 	if (!renaming->mode.sequential)
-		znode_refresh(fs, to_path(renaming), ZNODE_STAT);
+		znode_refresh(fs_cache(fs), to_path(renaming), ZNODE_STAT);
 }
 
 void rename_submit(struct renaming *renaming)

@@ -18,7 +18,6 @@
 
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
-#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -59,8 +58,9 @@ struct tree_renaming {
 
 static void begin(struct tree_renaming *renaming);
 
-static void finish(struct tree_renaming *renaming, int error)
+static void finish(void *data, int error)
 {
+	struct tree_renaming *renaming = data;
 	struct request *request = renaming->request;
 
 	request_reply_error(request, error);
@@ -78,15 +78,10 @@ static struct bytes target_of(const struct tree_renaming *renaming)
 	return bytes_of_text(renaming->moves[0].to);
 }
 
-static void on_copy_checked(void *data, int error)
-{
-	finish(data, error);
-}
-
 static void leave_to_copy(struct tree_renaming *renaming)
 {
 	mv_copy_check(renaming->request, bytes_of_text(renaming->moves[0].from),
-		      target_of(renaming), MV_COPY_ALL, on_copy_checked, renaming);
+		      target_of(renaming), MV_COPY_ALL, finish, renaming);
 }
 
 static struct create_mode mode_of(const struct subtree_item *item)
@@ -163,9 +158,9 @@ static void end_own_create(const struct step *step)
 
 static void forget_source(const struct step *step)
 {
-	znode_deleted(step->fs, step->from);
-	file_renamed(node_of_path(step->fs, step->from), step->item->value, step->czxid);
-	file_renamed(node_of_key(step->fs, NODE_DATA, step->from, NULL), step->item->value,
+	znode_deleted(fs_cache(step->fs), step->from);
+	file_renamed(node_of_path(step->fs->nodes, step->from), step->item->value, step->czxid);
+	file_renamed(node_of_key(step->fs->nodes, NODE_DATA, step->from, NULL), step->item->value,
 		     step->czxid);
 }
 
@@ -175,9 +170,10 @@ static void forget_target(const struct step *step)
 	const struct create_mode mode = mode_of(step->item);
 
 	ttl_remember(step->fs, step->to, &mode, step->czxid);
-	znode_forget(step->fs, step->to, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
+	znode_forget(fs_cache(step->fs), step->to,
+		     ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN | ZNODE_ACL);
 	if (step->item->is_file && step->item->value->size == 0)
-		znode_made_as_file(step->fs, step->to, step->czxid);
+		znode_made_as_file(fs_cache(step->fs), step->to, step->czxid);
 }
 
 static const struct move *move_of(const struct tree_renaming *renaming, struct bytes path)
@@ -204,25 +200,26 @@ static int compare_depths(const void *a, const void *b)
 static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 {
 	struct fs *fs = renaming->fs;
-	struct node **nodes = mem_alloc(fs->nodes.by_id.count * sizeof(struct node *));
+	struct node **nodes = mem_alloc(fs->nodes->by_id.count * sizeof(struct node *));
 	size_t count = 0;
 
-	map_for_each (&fs->nodes.by_id, at) {
+	map_for_each (&fs->nodes->by_id, at) {
 		struct node_slot *slot = node_slot_at(at);
-		struct node *node =
-			move_of(renaming, node_slot_path(slot)) ? node_of_slot(fs, slot) : NULL;
+		struct node *node = move_of(renaming, node_slot_path(slot))
+					    ? node_of_slot(fs->nodes, slot)
+					    : NULL;
 
 		if (node && node->attached)
 			nodes[count++] = node;
 	}
 	qsort(nodes, count, sizeof(struct node *), compare_depths);
 	for (size_t i = 0; i < count; i++)
-		node_detach(fs, nodes[i]);
+		node_detach(fs->nodes, nodes[i]);
 	for (size_t i = 0; i < count; i++) {
 		char *path =
 			new_path(move_of(renaming, bytes_of_text(nodes[i]->path)), nodes[i]->path);
 
-		node_move(fs, nodes[i], bytes_of_text(path), czxid);
+		node_move(fs->nodes, nodes[i], bytes_of_text(path), czxid);
 		node_lend_attrs(nodes[i]);
 		inval_inode(fs, nodes[i]->nodeid);
 		free(path);
@@ -234,10 +231,10 @@ static void move_nodes(struct tree_renaming *renaming, zxid_t czxid)
 /* A change that came just before the rename is raised for the old path, where no node is left. */
 static void check_type(const struct step *step)
 {
-	struct node *node = node_of_key(step->fs, NODE_FILE, step->to, NULL);
+	struct node *node = node_of_key(step->fs->nodes, NODE_FILE, step->to, NULL);
 
 	if (!node && step->item->value->is_null)
-		node = node_of_key(step->fs, NODE_DATA, step->to, NULL);
+		node = node_of_key(step->fs->nodes, NODE_DATA, step->to, NULL);
 	if (node && !step->item->is_file)
 		change_check_type(step->fs, node);
 }
@@ -249,12 +246,12 @@ static void renamed(struct tree_renaming *renaming, const struct zk_reply *reply
 	const struct step step = {
 		.czxid = reply->outcome == ZK_OUTCOME_REPLIED ? reply->zxid : reply->stat.czxid};
 
-	znode_listed_anew(fs, target_of(renaming));
-	listing_expect(fs, target_of(renaming), true);
+	znode_listed_anew(fs_cache(fs), target_of(renaming));
+	listing_expect(fs_cache(fs), target_of(renaming), true);
 	each(renaming, step, forget_source);
 	each(renaming, step, forget_target);
 	if (renaming->move_count == 1)
-		namespace_unlinked(fs, node_of_path(fs, target_of(renaming)));
+		namespace_unlinked(fs, node_of_path(fs->nodes, target_of(renaming)));
 	move_nodes(renaming, step.czxid);
 	if (renaming->replaces)
 		change_own_end(fs, ZK_EVENT_NODE_DELETED, target_of(renaming), true);
@@ -273,7 +270,7 @@ static bool is_changed(int32_t code)
 
 static void doubt_source(const struct step *step)
 {
-	znode_forget(step->fs, step->from, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
+	znode_forget(fs_cache(step->fs), step->from, ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
 }
 
 static void on_multi(struct request *request, const struct zk_reply *reply, void *data)
@@ -298,7 +295,8 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 		return;
 	}
 	each(renaming, (struct step){0}, doubt_source);
-	znode_forget(renaming->fs, target_of(renaming), ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
+	znode_forget(fs_cache(renaming->fs), target_of(renaming),
+		     ZNODE_STAT | ZNODE_DATA | ZNODE_CHILDREN);
 	for (size_t i = 0; i < renaming->move_count; i++) {
 		subtree_free(renaming->moves[i].subtree);
 		renaming->moves[i].subtree = NULL;
@@ -473,11 +471,11 @@ static void read_next(struct tree_renaming *renaming)
 
 static int check_target(struct tree_renaming *renaming, struct znode *znode)
 {
-	const struct node *node = node_of_path(renaming->fs, bytes_of_text(znode->path));
+	const struct node *node = node_of_path(renaming->fs->nodes, bytes_of_text(znode->path));
 
 	if (renaming->no_replace)
 		return EEXIST;
-	if (!node_shows_dir(renaming->fs, znode))
+	if (!node_shows_dir(renaming->fs->nodes, znode))
 		return ENOTDIR;
 	if (znode->stat.num_children > 0 || znode->stat.data_length > 0 ||
 	    (node && file_unborn_first(node)))
@@ -516,7 +514,7 @@ void namespace_rename_tree(struct request *request, struct bytes from, struct by
 {
 	struct tree_renaming *renaming = mem_zalloc(sizeof(*renaming));
 
-	renaming->request = request;
+	renaming->request = request_hold(request);
 	renaming->fs = request->fs;
 	renaming->moves[renaming->move_count++] =
 		(struct move){bytes_dup(from), bytes_dup(to), NULL};
@@ -524,6 +522,5 @@ void namespace_rename_tree(struct request *request, struct bytes from, struct by
 		renaming->moves[renaming->move_count++] =
 			(struct move){bytes_dup(to), bytes_dup(from), NULL};
 	renaming->no_replace = flags & RENAME_NOREPLACE;
-	request_hold(request);
 	begin(renaming);
 }

@@ -45,7 +45,7 @@ static void pad(struct zk_request *multi, struct bytes child, int32_t count, siz
 
 static bool can_raise(const struct skip_plan *plan, const struct fs *fs)
 {
-	return fs->znodes.limits_lists && !plan->is_raise_refused;
+	return fs->cache->limits_lists && !plan->is_raise_refused;
 }
 
 int32_t skip_choose(const struct skip_plan *plan, const struct fs *fs, const struct zk_stat *stat,

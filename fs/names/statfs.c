@@ -16,14 +16,11 @@ enum {
 	/* Without a quota: a tebibyte, and a million znodes more than there are. */
 	STATFS_BLOCKS = 1 << 28,
 	STATFS_FILES_LEFT = 1000000,
-	/* How long df waits for a silent server. */
-	PATIENCE_MS = 1000,
 };
 
 struct statfs_query {
 	struct request *request;
-	char *path;  /* whose quota is looked for: the node's, then its parents' */
-	char *limit; /* the znode that is being read */
+	char *path; /* whose quota is looked for: the node's, then its parents' */
 	struct quota limits;
 };
 
@@ -47,7 +44,6 @@ static void statfs_end(struct statfs_query *query, const struct statvfs *statfs)
 	request_reply_statfs(query->request, statfs);
 	request_drop(query->request);
 	free(query->path);
-	free(query->limit);
 	free(query);
 }
 
@@ -103,6 +99,14 @@ static void on_quota_stats(void *data, int32_t code, int error, struct znode *zn
 	statfs_end(query, &statfs);
 }
 
+static void read_quota(struct statfs_query *query, const char *name, znode_then_fn then)
+{
+	char *path = mem_printf("/zookeeper/quota%s/%s", query->path, name);
+
+	znode_get(query->request->fs, bytes_of_text(path), ZNODE_DATA, then, query);
+	free(path);
+}
+
 static void look_for_quota(struct statfs_query *query);
 
 static void on_quota_limits(void *data, int32_t code, int error, struct znode *znode)
@@ -112,10 +116,7 @@ static void on_quota_limits(void *data, int32_t code, int error, struct znode *z
 	char *path;
 
 	if (!error && quota_read(value_data(znode->value), &query->limits)) {
-		free(query->limit);
-		query->limit = mem_printf("/zookeeper/quota%s/zookeeper_stats", query->path);
-		znode_get(query->request->fs, bytes_of_text(query->limit), ZNODE_DATA,
-			  on_quota_stats, query);
+		read_quota(query, "zookeeper_stats", on_quota_stats);
 		return;
 	}
 	path = bytes_dup(parent);
@@ -127,14 +128,10 @@ static void on_quota_limits(void *data, int32_t code, int error, struct znode *z
 /* Of all quotas above a node the nearest applies; one on "/" is ignored (DataTree). */
 static void look_for_quota(struct statfs_query *query)
 {
-	if (strcmp(query->path, "/") == 0) {
+	if (strcmp(query->path, "/") == 0)
 		count_all(query);
-		return;
-	}
-	free(query->limit);
-	query->limit = mem_printf("/zookeeper/quota%s/zookeeper_limits", query->path);
-	znode_get(query->request->fs, bytes_of_text(query->limit), ZNODE_DATA, on_quota_limits,
-		  query);
+	else
+		read_quota(query, "zookeeper_limits", on_quota_limits);
 }
 
 static void give_base(struct request *request, int error)
@@ -149,15 +146,14 @@ void statfs_get(struct request *request, struct node *node)
 	struct statfs_query *query;
 
 	/* Answer at once: a program that looks at all mounts must not hang on this one. */
-	if (!request->fs->session_live) {
+	if (!request->fs->session.is_live) {
 		give_base(request, 0);
 		return;
 	}
 	request->on_withdraw = give_base;
-	request_wait_at_most(request, PATIENCE_MS);
+	request_wait_at_most(request, SILENT_SERVER_MS);
 	query = mem_zalloc(sizeof(*query));
-	query->request = request;
+	query->request = request_hold(request);
 	query->path = mem_strdup(node->path);
-	request_hold(request);
 	look_for_quota(query);
 }

@@ -32,7 +32,7 @@ void stream_free(struct stream *stream)
 	list_remove(&stream->link);
 	drop_entries(stream);
 	budget_count(&stream->fs->budget, &stream->size, 0);
-	node_drop(stream->fs, stream->dir);
+	node_drop(stream->fs->nodes, stream->dir);
 	free(stream);
 }
 
@@ -47,11 +47,11 @@ void stream_set_listing(struct stream *stream, bool is_listing)
 	struct node *dir = stream->dir;
 
 	if (is_listing)
-		dir->listed_ms = loop_now_ms(stream->fs->loop);
+		dir->names.listed_ms = loop_now_ms(stream->fs->loop);
 	if (is_listing && !stream->is_listing)
-		dir->lister_count++;
+		dir->names.lister_count++;
 	else if (!is_listing && stream->is_listing)
-		dir->lister_count--;
+		dir->names.lister_count--;
 	stream->is_listing = is_listing;
 }
 
@@ -60,10 +60,9 @@ struct stream *stream_new(struct fs *fs, struct node *dir)
 	struct stream *stream = mem_zalloc(sizeof(*stream));
 
 	stream->fs = fs;
-	stream->dir = dir;
-	node_hold(dir);
+	stream->dir = node_hold(dir);
 	list_init(&stream->readers);
-	list_append(&fs->streams, &stream->link);
+	list_append(&fs->names.streams, &stream->link);
 	return stream;
 }
 
@@ -103,7 +102,7 @@ static void add_known(struct stream *stream, const char *shown, mode_t type, uin
 static uint64_t ino_of_kind(const struct stream *stream, enum node_kind kind)
 {
 	struct bytes path = bytes_of_text(stream->dir->path);
-	const struct node *node = node_of_key(stream->fs, kind, path, NULL);
+	const struct node *node = node_of_key(stream->fs->nodes, kind, path, NULL);
 
 	return node ? node->ino : node_ino(kind, path, 0);
 }
@@ -114,7 +113,7 @@ static void take_dots(struct stream *stream)
 	const struct node *parent = dir;
 
 	if (!node_is_root(dir) && dir->kind == NODE_DIR)
-		parent = node_of_path(stream->fs, zk_path_parent(bytes_of_text(dir->path)));
+		parent = node_of_path(stream->fs->nodes, zk_path_parent(bytes_of_text(dir->path)));
 	add_known(stream, ".", S_IFDIR, node_is_root(dir) ? FUSE_ROOT_ID : dir->ino);
 	add_known(stream, "..", S_IFDIR,
 		  !parent || node_is_root(parent) ? FUSE_ROOT_ID : parent->ino);
@@ -147,9 +146,9 @@ static bool is_unborn(const struct stream *stream, struct bytes name)
 	if (!file_unborn_first(stream->dir))
 		return false;
 	path = stream_path_of(stream, name);
-	node = node_of_path(stream->fs, bytes_of_text(path));
+	node = node_of_path(stream->fs->nodes, bytes_of_text(path));
 	free(path);
-	return node && node->kind == NODE_FILE && node_is_unborn(node);
+	return node && node->kind == NODE_FILE && node->open.is_unborn;
 }
 
 static void take_children(struct stream *stream, const struct znode *znode)

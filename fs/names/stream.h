@@ -16,7 +16,7 @@ struct entry {
 };
 
 struct stream {
-	struct list link; /* in fs->streams */
+	struct list link; /* in fs->names.streams */
 	struct fs *fs;
 	struct node *dir;
 	struct entry *entries;

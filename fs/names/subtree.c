@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/base/protect.h"
 #include "fs/base/reply.h"
@@ -12,7 +13,6 @@
 #include "fs/names/skip.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 enum {
@@ -27,9 +27,7 @@ void subtree_free(struct subtree *subtree)
 {
 	if (!subtree)
 		return;
-	list_for_each_safe (&subtree->items, at) {
-		struct subtree_item *item = list_item(at, struct subtree_item, link);
-
+	list_for_each_item_safe (&subtree->items, struct subtree_item, item) {
 		value_drop(item->value);
 		buf_release(&item->acl_buf);
 		free(item->path);
@@ -80,7 +78,7 @@ static void on_value(void *data, int32_t code, int error, struct znode *znode)
 		fail(subtree, EPERM);
 	} else if (!subtree->error) {
 		item->value = value_hold(znode->value);
-		item->is_file = !znode_is_shown_as_dir(fs, znode);
+		item->is_file = !znode_is_shown_as_dir(fs->cache, znode);
 		item->stat = znode->stat;
 		item->attrs = node_attrs_to_keep(znode, !item->is_file);
 		add_size(subtree, item->value->size);
@@ -146,7 +144,7 @@ static void on_settled(void *data, int error)
 		fail(subtree, error);
 	if (!subtree->error) {
 		subtree->pending += 3;
-		znode_build_get_acl(fs, path, &zk_request);
+		znode_build_get_acl(fs->cache, path, &zk_request);
 		request_submit(subtree->request, &zk_request, on_acl, item);
 		znode_get(fs, path, ZNODE_DATA, on_value, item);
 		znode_get(fs, path, ZNODE_CHILDREN, on_children, item);
@@ -158,14 +156,13 @@ static void on_settled(void *data, int error)
 static void add_item(struct subtree *subtree, const struct subtree_item *parent, char *path)
 {
 	struct fs *fs = subtree->request->fs;
-	struct node *node = node_of_path(fs, bytes_of_text(path));
+	struct node *node = node_of_path(fs->nodes, bytes_of_text(path));
 	struct subtree_item *item = mem_zalloc(sizeof(*item));
 
 	item->parent = parent;
 	item->path = path;
 	item->subtree = subtree;
 	buf_init(&item->acl_buf, ACL_SIZE_MAX);
-	list_init(&item->link);
 	list_append(&subtree->items, &item->link);
 	subtree->count++;
 	add_size(subtree, 2 * strlen(path) + ITEM_OVERHEAD);
@@ -184,12 +181,11 @@ void subtree_read(struct request *request, struct bytes path, size_t size_max,
 {
 	struct subtree *subtree = mem_zalloc(sizeof(*subtree));
 
-	subtree->request = request;
+	subtree->request = request_hold(request);
 	subtree->size_max = size_max;
 	subtree->then = then;
 	subtree->data = data;
 	list_init(&subtree->items);
-	request_hold(request);
 	subtree->pending = 1; /* until the first item has been added */
 	add_item(subtree, NULL, bytes_dup(path));
 	one_less(subtree);

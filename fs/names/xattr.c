@@ -5,20 +5,20 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
-#include "fs/cache/root.h"
 #include "fs/core/place.h"
 #include "fs/events/change.h"
 #include "fs/file/file.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock.h"
 #include "fs/names/gone.h"
-#include "fs/names/namespace.h"
 #include "fs/request/credentials.h"
+#include "src/base/assert.h"
 #include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/base/mount_table.h"
@@ -173,8 +173,9 @@ struct op {
 	struct request *request;
 	struct node *node;
 	enum action action;
-	char *name;  /* without the prefix */
-	size_t size; /* of the caller's buffer; 0: only the size is wanted */
+	char *name;       /* without the prefix */
+	size_t size;      /* of the caller's buffer; 0: only the size is wanted */
+	struct buf value; /* ACTION_GET */
 	int tries;
 	char *text;                             /* ACTION_SET_ACL */
 	struct caller_credentials *credentials; /* ACTION_SET_ACL */
@@ -185,11 +186,11 @@ static struct op *op_begin(struct request *request, struct node *node, enum acti
 {
 	struct op *op = mem_zalloc(sizeof(*op));
 
-	op->request = request;
+	op->request = request_hold(request);
 	op->node = request_follow(request, node);
 	op->action = action;
 	op->name = mem_strdup(name);
-	request_hold(request);
+	buf_init(&op->value, XATTR_VALUE_SIZE_MAX);
 	node_hold(op->node);
 	return op;
 }
@@ -198,8 +199,9 @@ static void op_end(struct op *op)
 {
 	struct request *request = op->request;
 
-	node_drop(request->fs, op->node);
+	node_drop(request->fs->nodes, op->node);
 	request_drop(request);
+	buf_release(&op->value);
 	free(op->name);
 	free(op->text);
 	credentials_free(op->credentials);
@@ -217,14 +219,12 @@ static struct bytes op_path(const struct op *op)
 	return bytes_of_text(op->node->path);
 }
 
-static void op_value(struct op *op, const struct buf *buf)
+static void op_answer(struct op *op, const struct buf *value)
 {
-	if (op->size == 0)
-		request_reply_xattr_size(op->request, buf->size);
-	else if (buf->error || buf->size > op->size)
+	if (op->size > 0 && value->error)
 		request_reply_error(op->request, ERANGE);
 	else
-		request_reply_data(op->request, buf->data, buf->size);
+		request_reply_xattr(op->request, op->size, buf_bytes(value));
 	op_end(op);
 }
 
@@ -233,16 +233,13 @@ static void op_value(struct op *op, const struct buf *buf)
 static void on_stat(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct op *op = data;
-	struct buf buf;
 
 	if (error) {
 		op_fail(op, error);
 		return;
 	}
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	(void)print_field(&buf, op->name, &znode->stat); /* is_name has found it */
-	op_value(op, &buf);
-	buf_release(&buf);
+	(void)print_field(&op->value, op->name, &znode->stat); /* is_name has found it */
+	op_answer(op, &op->value);
 }
 
 static void on_acl(struct request *request, const struct zk_reply *reply, void *data)
@@ -251,93 +248,69 @@ static void on_acl(struct request *request, const struct zk_reply *reply, void *
 	struct zk_get_acl_response response;
 	int error = reply_acl(reply, &response);
 	struct buf memory;
-	struct buf buf;
 
 	if (error) {
 		op_fail(op, error);
 		return;
 	}
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
 	buf_init(&memory, SIZE_MAX); /* the reply bounds it */
 	response.acls = attrs_join_text(&response.acls, BYTES_NULL, &memory);
 	/* A hash lets its reader guess the password offline. */
 	if (request->caller.user == 0 || request->caller.user == geteuid())
-		zk_acls_format(&buf, &response.acls);
+		zk_acls_format(&op->value, &response.acls);
 	else
-		zk_acls_format_masked(&buf, &response.acls);
+		zk_acls_format_masked(&op->value, &response.acls);
 	buf_release(&memory);
-	op_value(op, &buf);
-	buf_release(&buf);
-}
-
-static void get_path(struct op *op)
-{
-	struct buf buf;
-
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	buf_append_text(&buf, op->node->path);
-	op_value(op, &buf);
-	buf_release(&buf);
+	op_answer(op, &op->value);
 }
 
 static void get_connection(struct op *op)
 {
 	const struct fs *fs = op->request->fs;
-	struct buf buf;
 
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	if (fs->session_live)
-		buf_printf(&buf, "0x%" PRIx64 ".%" PRIu64,
+	if (fs->session.is_live)
+		buf_printf(&op->value, "0x%" PRIx64 ".%" PRIu64,
 			   (uint64_t)zk_client_session_id(client_session(fs->client)),
-			   fs->connection_count);
+			   fs->session.connection_count);
 	else
-		buf_append_text(&buf, fs->is_stale ? "stale" : "none");
-	op_value(op, &buf);
-	buf_release(&buf);
+		buf_append_text(&op->value, fs->outage.is_stale ? "stale" : "none");
+	op_answer(op, &op->value);
 }
 
 static void get_mount_namespace(struct op *op)
 {
 	uint64_t namespace = mount_table_namespace();
-	struct buf buf;
 
 	if (namespace == 0) {
 		op_fail(op, ENODATA);
 		return;
 	}
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	buf_printf(&buf, "%" PRIu64, namespace);
-	op_value(op, &buf);
-	buf_release(&buf);
+	buf_printf(&op->value, "%" PRIu64, namespace);
+	op_answer(op, &op->value);
 }
 
 static void get_ticket(struct op *op)
 {
-	struct journal *journal = &op->request->fs->znodes.journal;
-	uint64_t position = journal_take_position(journal);
-	struct buf buf;
+	struct journal *journal = &op->request->fs->cache->journal;
+	uint64_t position;
 
-	buf_init(&buf, XATTR_VALUE_SIZE_MAX);
-	buf_printf(&buf, "%" PRIu64 ".%" PRIu64, position,
+	if (journal->begin == 0)
+		ASSERT(getrandom(journal->key, sizeof(journal->key), 0) == sizeof(journal->key));
+	position = journal_take_position(journal);
+	buf_printf(&op->value, "%" PRIu64 ".%" PRIu64, position,
 		   journal_proof(journal, position, op_path(op), op->node->czxid));
-	op_value(op, &buf);
-	buf_release(&buf);
+	op_answer(op, &op->value);
 }
-
-struct changed_names {
-	const struct fs *fs;
-	struct buf lines;
-};
 
 static void add_changed_name(void *data, struct bytes path)
 {
-	struct changed_names *names = data;
+	struct op *op = data;
 	char shown[NAME_SIZE_MAX + 1];
 
 	if (name_is_contender(zk_path_name(path)))
 		return;
-	place_shown_name(names->fs, path, shown);
-	buf_printf(&names->lines, "%s\n", shown);
+	place_shown_name(op->request->fs, path, shown);
+	buf_printf(&op->value, "%s\n", shown);
 }
 
 /*
@@ -346,21 +319,18 @@ static void add_changed_name(void *data, struct bytes path)
  */
 static void get_changed_names(struct op *op, const struct journal_query *query)
 {
-	const struct journal *journal = &op->request->fs->znodes.journal;
+	const struct journal *journal = &op->request->fs->cache->journal;
 	uint64_t proof = journal_proof(journal, query->position, op_path(op), op->node->czxid);
 	uint64_t since = query->since > query->position ? query->since : query->position;
-	struct changed_names names = {.fs = op->request->fs};
 
-	buf_init(&names.lines, XATTR_VALUE_SIZE_MAX);
 	if (op->node->kind != NODE_DIR)
 		op_fail(op, ENODATA);
 	else if (query->proof != proof ||
-		 !journal_visit(journal, since, op_path(op), add_changed_name, &names) ||
-		 names.lines.error)
+		 !journal_visit(journal, since, op_path(op), add_changed_name, op) ||
+		 op->value.error)
 		op_fail(op, EOVERFLOW);
 	else
-		op_value(op, &names.lines);
-	buf_release(&names.lines);
+		op_answer(op, &op->value);
 }
 
 static void on_holders(void *data, int error, const struct buf *lines)
@@ -368,7 +338,7 @@ static void on_holders(void *data, int error, const struct buf *lines)
 	if (error)
 		op_fail(data, error);
 	else
-		op_value(data, lines);
+		op_answer(data, lines);
 }
 
 static void get_value(struct op *op)
@@ -377,7 +347,8 @@ static void get_value(struct op *op)
 	struct journal_query query;
 
 	if (strcmp(op->name, "path") == 0) {
-		get_path(op);
+		buf_append_text(&op->value, op->node->path);
+		op_answer(op, &op->value);
 	} else if (strcmp(op->name, "connection") == 0) {
 		get_connection(op);
 	} else if (strcmp(op->name, "mount_namespace") == 0) {
@@ -405,7 +376,7 @@ static void on_acl_set(struct request *request, const struct zk_reply *reply, vo
 	enum { TRIES_MAX = 100 };
 	struct op *op = data;
 
-	znode_doubt(request->fs, op_path(op));
+	znode_doubt(fs_cache(request->fs), op_path(op));
 	/* The shown mode can depend on the ACL. The kernel raises the event itself. */
 	change_invalidate_attrs(request->fs, op_path(op));
 	if (reply->code == ZK_BADVERSION && ++op->tries < TRIES_MAX)
@@ -456,7 +427,7 @@ static void on_data_removed(struct request *request, const struct zk_reply *repl
 	int error = reply_errno(reply);
 
 	if (!error)
-		znode_set_replied(fs, op_path(op), BYTES_NULL, reply);
+		znode_set_replied(fs_cache(fs), op_path(op), BYTES_NULL, reply);
 	change_own_end(fs, ZK_EVENT_NODE_DATA_CHANGED, op_path(op), !error);
 	/* The file is a directory now, unless it has only lock contenders. */
 	if (!error && op->node->kind == NODE_FILE && op->node->attached)
@@ -508,9 +479,9 @@ static void run(struct op *op)
 	 * An unborn file has no Stat and no ACL yet. Reading one doesn't make it public, except
 	 * through the descriptor of a sequential file: that is how its writer learns the name.
 	 */
-	if (node_is_unborn(op->node) && op->action == ACTION_GET && !file_is_sequential(op->node))
+	if (op->node->open.is_unborn && op->action == ACTION_GET && !file_is_sequential(op->node))
 		op_fail(op, ENODATA);
-	else if (node_is_unborn(op->node))
+	else if (op->node->open.is_unborn)
 		file_settle(op->node, on_settled, op);
 	else if (op->action != ACTION_GET)
 		file_before_change(op->request->fs, &op->request->caller, op->node, on_settled, op);
@@ -579,8 +550,5 @@ void xattr_remove(struct request *request, struct node *node, const char *name)
 
 void xattr_list(struct request *request, size_t size)
 {
-	if (size == 0)
-		request_reply_xattr_size(request, 0);
-	else
-		request_reply_data(request, "", 0);
+	request_reply_xattr(request, size, bytes_of_text(""));
 }

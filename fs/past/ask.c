@@ -91,11 +91,6 @@ static void on_reply(const struct zk_reply *reply, void *data)
 	end(asking, error, &answer);
 }
 
-static void on_synced(const struct zk_reply *reply, void *data)
-{
-	/* The question that follows reports any failure. */
-}
-
 /* The last transaction that the server must have applied to answer. */
 static zxid_t zxid_needed(const struct zk_past_question *question)
 {
@@ -110,25 +105,24 @@ int ask_past(struct past *past, const struct zk_past_question *question, ask_the
 	struct fs *fs = past->fs;
 	struct zk_request request;
 	struct asking *asking;
-	uint64_t id;
 	int error;
 
 	if (past->is_closing)
 		return EIO;
-	if (!fs->is_stale &&
+	if (!fs->outage.is_stale &&
 	    zxid_needed(question) > zk_client_last_zxid(client_session(fs->client))) {
 		zk_request_sync(&request, bytes_of_text(fs->root_path));
-		(void)client_submit(fs->client, &request, on_synced, NULL, &id);
+		/* The question that follows reports any failure. */
+		(void)fetch_submit(fs, &request, NULL, NULL, NULL);
 	}
 	asking = mem_alloc(sizeof(*asking));
 	*asking = (struct asking){.past = past, .kind = question->kind, .then = then, .data = data};
 	zk_request_past(&request, question);
-	error = client_submit(fs->client, &request, on_reply, asking, &asking->id);
+	error = fetch_submit(fs, &request, on_reply, asking, &asking->id);
 	if (error) {
 		free(asking);
 		return -error;
 	}
-	list_init(&asking->link);
 	list_append(&past->askings, &asking->link);
 	return 0;
 }

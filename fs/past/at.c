@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "fs/base/name.h"
-#include "fs/past/visit.h"
 #include "fs/request/confine.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
@@ -44,7 +43,7 @@ static bool must_ask_for_attrs(const struct old *old)
 
 	if (!old_is_latest(old) || old->kind != OLD_ZNODE || old->type != ATTRS_DIR)
 		return false;
-	return old != old->root || fs->session_live || fs->standby_live ||
+	return old != old->root || fs->session.is_live || fs->outage.standby_live ||
 	       fs->options->source_kind == FS_SOURCE_CONFIG;
 }
 
@@ -59,19 +58,13 @@ void at_getattr(struct request *request, struct old *old)
 void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size)
 {
 	char text[32];
-	size_t text_size;
 
 	if (!old->root || old_is_latest(old) || strcmp(name, "user.zk.zxid") != 0) {
 		request_reply_error(request, ENODATA);
 		return;
 	}
-	text_size = (size_t)snprintf(text, sizeof(text), "0x%" PRIx64, (uint64_t)old->root->zxid);
-	if (size == 0)
-		request_reply_xattr_size(request, text_size);
-	else if (size < text_size)
-		request_reply_error(request, ERANGE);
-	else
-		request_reply_data(request, text, text_size);
+	(void)snprintf(text, sizeof(text), "0x%" PRIx64, (uint64_t)old->root->zxid);
+	request_reply_xattr(request, size, bytes_of_text(text));
 }
 
 static void give_target(struct request *request, struct old *old, void *data, int error)
@@ -133,7 +126,6 @@ static void give_handle(struct request *request, struct old *old, struct value *
 	fi.fh = (uintptr_t)handle;
 	*handle =
 		(struct at_handle){.old = old_hold(old), .bytes = bytes ? value_hold(bytes) : NULL};
-	list_init(&handle->link);
 	list_append(&old->past->opened, &handle->link);
 #if FUSE_VERSION >= FUSE_MAKE_VERSION(3, 11)
 	fi.noflush = 1;

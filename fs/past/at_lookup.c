@@ -8,7 +8,6 @@
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
 #include "fs/past/latest.h"
-#include "fs/past/visit.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 
@@ -24,8 +23,7 @@ static struct lookup *lookup_begin(struct request *request, struct old *dir, con
 	struct lookup *lookup = mem_alloc(sizeof(*lookup));
 
 	*lookup = (struct lookup){
-		.request = request, .dir = old_hold(dir), .shown = mem_strdup(shown)};
-	request_hold(request);
+		.request = request_hold(request), .dir = old_hold(dir), .shown = mem_strdup(shown)};
 	return lookup;
 }
 

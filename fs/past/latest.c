@@ -42,9 +42,10 @@ static struct attrs attrs_of(const struct old *old, const struct latest_answer *
 	attrs.is_root = fs_is_root(fs, path);
 	if ((attrs.has & ATTRS_MODE) || answer->stat.aversion == 0)
 		return attrs;
-	(void)node_of_path(fs, path); /* a bare node gives its attributes back to the cache */
-	today = znode_peek(fs, path);
-	if (today && today->attrs_czxid == answer->stat.czxid)
+	(void)node_of_path(fs->nodes,
+			   path); /* a bare node gives its attributes back to the cache */
+	today = znode_peek(fs_cache(fs), path);
+	if (today && today->attrs_of.czxid == answer->stat.czxid)
 		known = &today->attrs;
 	if (!attrs_are_private(known) && old->stat.czxid == answer->stat.czxid)
 		known = &old->attrs;

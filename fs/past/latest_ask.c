@@ -65,7 +65,7 @@ static struct client *choose_client(struct latest_source *source)
 						      .on_event = ignore_event};
 	struct fs *fs = source->fs;
 
-	if (!fs->is_cut_off)
+	if (!fs->outage.is_cut_off)
 		return fs->client;
 	if (!source->standby) {
 		log_warn("stale", "no quorum answers: .zkfs/stale shows the last known state");
@@ -133,22 +133,15 @@ static void on_acl(const struct zk_reply *reply, void *data)
 				    : old_attrs_of(&response.acls, response.stat.aversion, false);
 }
 
-static int error_of(const struct zk_reply *reply, const struct jute_reader *body)
-{
-	return reply_errno(reply) == 0 && body->error ? EIO : reply_errno(reply);
-}
-
 static void on_value(const struct zk_reply *reply, void *data)
 {
 	struct question *question = data;
 	struct latest_answer *answer = &question->answer;
 	struct zk_get_data_response response = {0};
-	struct jute_reader body = reply->body;
 
 	if (!take_reply(question, reply))
 		return;
-	zk_get_data_response_read(&body, &response);
-	answer->value_error = error_of(reply, &body);
+	answer->value_error = reply_data(reply, &response);
 	if (answer->value_error)
 		return;
 	answer->stat = response.stat;
@@ -160,12 +153,10 @@ static void on_names(const struct zk_reply *reply, void *data)
 	struct question *question = data;
 	struct latest_answer *answer = &question->answer;
 	struct zk_get_children2_response response = {0};
-	struct jute_reader body = reply->body;
 
 	if (!take_reply(question, reply))
 		return;
-	zk_get_children2_response_read(&body, &response);
-	answer->names_error = error_of(reply, &body);
+	answer->names_error = reply_children(reply, &response);
 	if (!answer->names_error)
 		answer->names = value_new(response.children.count > 0 ? response.children.encoded
 								      : bytes_of_text(""),
@@ -190,14 +181,13 @@ static void on_exists(const struct zk_reply *reply, void *data)
 {
 	struct question *question = data;
 	struct latest_answer *answer = &question->answer;
-	struct jute_reader body = reply->body;
 	struct zk_stat stat = {0};
-	int error;
+	int error = reply_errno(reply);
 
 	if (!take_reply(question, reply))
 		return;
-	zk_stat_read(&body, &stat);
-	error = error_of(reply, &body);
+	if (!error && !reply_stat(reply, &stat))
+		error = EIO;
 	if (!answer->value)
 		answer->stat = stat;
 	if (question->lacks_sync || (!error && !has_kept_its_acl(question, &stat))) {
@@ -212,14 +202,16 @@ static void on_exists(const struct zk_reply *reply, void *data)
 
 /* ---- questions ---- */
 
-static int submit(struct question *question, struct zk_request *request,
-		  zk_client_on_reply *on_reply)
+/* After a failure, the rest of the round is not sent. */
+static void submit(struct question *question, struct zk_request *request,
+		   zk_client_on_reply *on_reply, int *error)
 {
-	int error = client_submit(question->client, request, on_reply, question,
-				  &question->ids[question->id_count]);
-
-	question->id_count += !error;
-	return -error;
+	if (*error)
+		zk_request_release(request);
+	else
+		*error = -client_submit(question->client, request, on_reply, question,
+					&question->ids[question->id_count]);
+	question->id_count += !*error;
 }
 
 static int send_round(struct question *question)
@@ -230,26 +222,20 @@ static int send_round(struct question *question)
 	int error = 0;
 
 	question->client = choose_client(question->source);
-	if (!question->is_synced && !fs->is_cut_off && !fs->is_stale) {
+	if (!question->is_synced && !fs->outage.is_cut_off && !fs->outage.is_stale) {
 		zk_request_sync(&request, bytes_of_text(fs->root_path));
-		error = submit(question, &request, on_synced);
+		submit(question, &request, on_synced, &error);
 	}
-	if (!error) {
-		zk_request_get_acl(&request, path);
-		error = submit(question, &request, on_acl);
-	}
-	if (!error) {
-		zk_request_get_data(&request, path, false);
-		error = submit(question, &request, on_value);
-	}
-	if (!error && question->wants_names) {
+	zk_request_get_acl(&request, path);
+	submit(question, &request, on_acl, &error);
+	zk_request_get_data(&request, path, false);
+	submit(question, &request, on_value, &error);
+	if (question->wants_names) {
 		zk_request_get_children2(&request, path, false);
-		error = submit(question, &request, on_names);
+		submit(question, &request, on_names, &error);
 	}
-	if (!error) {
-		zk_request_exists(&request, path, false);
-		error = submit(question, &request, on_exists);
-	}
+	zk_request_exists(&request, path, false);
+	submit(question, &request, on_exists, &error);
 	return error;
 }
 
@@ -274,7 +260,6 @@ void latest_ask(struct latest_source *source, const char *path, bool wants_names
 				      .wants_names = wants_names,
 				      .then = then,
 				      .data = data};
-	list_init(&question->link);
 	list_append(&source->questions, &question->link);
 	begin_round(question);
 }

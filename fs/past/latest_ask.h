@@ -30,7 +30,7 @@ void latest_source_free(struct latest_source *source);
 /* The mount is a node, and this is its own server. The list is borrowed. */
 void latest_source_set_own(struct latest_source *source, const struct zk_servers *server,
 			   const struct client_options *options);
-/* fs->is_cut_off has changed. The questions that wait go to the other session. */
+/* fs->outage.is_cut_off has changed. The questions that wait go to the other session. */
 void latest_source_switch(struct latest_source *source);
 
 /*

@@ -8,4 +8,4 @@ fs_libfs_a_SOURCES += \
 	%D%/old_answer.c \
 	%D%/past.c %D%/past.h \
 	%D%/since.c %D%/since.h \
-	%D%/visit.c %D%/visit.h
+	%D%/visit.c

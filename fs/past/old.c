@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "fs/core/inval.h"
+#include "fs/request/shown.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
@@ -162,7 +163,7 @@ void old_keep(struct old *old)
 	set_kept_size(old, cost_of(old) + (old->value ? old->value->size : 0) +
 				   (old->names ? old->names->size : 0));
 	old->kept_ms = loop_now_ms(past->fs->loop);
-	past_start_ticking(past);
+	loop_again(past->fs->loop); /* which starts past->tick */
 }
 
 bool old_is_idle(const struct old *root)
@@ -227,9 +228,9 @@ enum attrs_type old_type_of(const struct old *old, const struct zk_stat *stat,
 
 	if (names)
 		znode.children = old_names(names);
-	if (old == old->root || znode_is_shown_as_dir(old->past->fs, &znode))
+	if (old == old->root || znode_is_shown_as_dir(old->past->fs->cache, &znode))
 		return ATTRS_DIR;
-	return node_shows_link(&znode) ? ATTRS_LINK : ATTRS_FILE;
+	return znode_shows_link(&znode) ? ATTRS_LINK : ATTRS_FILE;
 }
 
 uint64_t old_ino(enum old_kind kind, struct bytes path, zxid_t zxid)

@@ -19,9 +19,6 @@
  */
 enum { OLD_KEEP_MS = 10000, OLD_KEPT_SIZE_MAX = 32 << 20, OLD_KEPT_SHARE = 4 };
 
-/* An age stands for the same zxid until nothing below it has been used for this long. */
-enum { OLD_IDLE_MS = 5000 };
-
 /* How long the kernel may cache a name. The mount does not see the uses of a cached name. */
 enum { OLD_ENTRY_MS = 100 };
 

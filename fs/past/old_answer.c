@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/past/ask.h"
@@ -44,8 +45,8 @@ static struct old_stamp stamp_now(const struct fs *fs)
 	/* Without the recursive watch no notice arrives, so any transaction may be a chmod. */
 	return (struct old_stamp){
 		.asked_ms = loop_now_ms(fs->loop),
-		.round = fs->znodes.round,
-		.mode_changes = fs->znodes.watched ? change_notice_count(fs) : (uint64_t)last_zxid,
+		.round = fs->cache->round,
+		.mode_changes = fs->cache->watched ? change_notice_count(fs) : (uint64_t)last_zxid,
 	};
 }
 
@@ -143,9 +144,7 @@ static void wake(struct old *old, int error)
 			list_append(&ready, at);
 		}
 	}
-	list_for_each_safe (&ready, at) {
-		struct waiter *waiter = list_item(at, struct waiter, link);
-
+	list_for_each_item_safe (&ready, struct waiter, waiter) {
 		if (waiter->is_use) {
 			old_note_use(old);
 			old->root->use_count--;
@@ -216,7 +215,6 @@ void old_get(struct old *old, unsigned need, old_then_fn then, void *data)
 	*waiter = (struct waiter){.need = need, .then = then, .data = data};
 	waiter->is_use = !old_is_idle(old->root);
 	old->root->use_count += waiter->is_use;
-	list_init(&waiter->link);
 	list_append(&old->waiting, &waiter->link);
 }
 

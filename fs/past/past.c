@@ -3,11 +3,16 @@
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
 #include "fs/past/latest_ask.h"
-#include "fs/past/old.h"
 #include "fs/past/since.h"
+#include "fs/request/timer.h"
 #include "src/base/mem.h"
 
 enum { TICK_MS = 1000 };
+
+static bool is_in_use(const struct past *past)
+{
+	return !list_is_empty(&past->kept) || !list_is_empty(&past->streams);
+}
 
 static void on_tick(uv_timer_t *timer)
 {
@@ -15,13 +20,19 @@ static void on_tick(uv_timer_t *timer)
 
 	old_trim(past);
 	since_look_again(past);
-	if (list_is_empty(&past->kept) && list_is_empty(&past->streams))
+	if (!is_in_use(past))
 		(void)uv_timer_stop(timer); /* it never fails */
 }
 
-void past_start_ticking(struct past *past)
+static void on_turn(struct loop_hook *hook)
 {
-	if (!uv_is_active((uv_handle_t *)&past->tick))
+	struct past *past = list_item(hook, struct past, hook);
+
+	if (past->event_count != past->fs->events.count) {
+		past->event_count = past->fs->events.count;
+		since_look_again(past);
+	}
+	if (is_in_use(past) && !uv_is_active((uv_handle_t *)&past->tick))
 		(void)uv_timer_start(&past->tick, on_tick, TICK_MS, TICK_MS); /* it is open */
 }
 
@@ -38,8 +49,8 @@ struct past *past_new(struct fs *fs)
 	list_init(&past->askings);
 	list_init(&past->streams);
 	list_init(&past->opened);
-	(void)uv_timer_init(&fs->loop->uv, &past->tick); /* it never fails */
-	past->tick.data = past;
+	timer_init(&past->tick, fs, past);
+	loop_hook_add(fs->loop, &past->hook, on_turn);
 	return past;
 }
 
@@ -48,6 +59,7 @@ void past_free(struct past *past)
 	if (!past)
 		return;
 	past->is_closing = true;
+	loop_hook_remove(&past->hook);
 	ask_fail_all(past);
 	latest_source_free(past->latest);
 	since_free_all(past);

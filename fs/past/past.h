@@ -3,7 +3,6 @@
 
 #include "fs/core/fs.h"
 #include "src/base/error.h"
-#include "src/client/client.h"
 
 /*
  * The servers' history in the mount:
@@ -37,9 +36,11 @@ struct past {
 	size_t kept_size;
 	size_t size; /* of all old nodes, with the values and lists that the cache keeps */
 	struct list askings;
-	struct list streams;   /* struct since */
-	struct list opened;    /* struct at_handle */
-	uv_timer_t tick;       /* runs while something is kept, or a stream is open */
+	struct list streams; /* struct since */
+	struct list opened;  /* struct at_handle */
+	uv_timer_t tick;     /* runs while something is kept, or a stream is open */
+	struct loop_hook hook;
+	uint64_t event_count;  /* of the mount, when the streams looked last */
 	struct error refusal;  /* why the last question has failed; for .zkfs/status */
 	msec_t logged_ms;      /* when the current second of the log began */
 	unsigned logged_count; /* in that second */
@@ -56,8 +57,5 @@ static inline bool past_owns(uint64_t nodeid)
 struct past *past_new(struct fs *fs);
 /* Call it after the client is gone. NULL is fine. */
 void past_free(struct past *past);
-
-/* Start the timer that expires the cache and polls for streams. */
-void past_start_ticking(struct past *past);
 
 #endif

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "fs/base/each.h"
+#include "fs/base/path_map.h"
 #include "fs/events/event_line.h"
 #include "fs/events/readers.h"
-#include "fs/inode/zkfs_dir.h"
 #include "fs/past/ask.h"
 #include "fs/request/credentials.h"
 #include "src/base/mem.h"
@@ -22,7 +23,6 @@ enum verdict { VERDICT_SHOWN, VERDICT_HIDDEN, VERDICT_LOST };
 /* What the modes of a directory allow, until the page has a change of it, or ends. */
 struct judged {
 	struct map_entry by_path;
-	char *path;
 	enum verdict verdict;
 };
 
@@ -104,20 +104,6 @@ static void ask(struct since *since, const struct zk_past_question *question, as
 
 /* ---- modes ---- */
 
-static struct judged *find_judged(const struct since *since, struct bytes path)
-{
-	struct map_entry *entry = map_find(&since->judged, path);
-
-	return entry ? map_item(entry, struct judged, by_path) : NULL;
-}
-
-static void forget_judged(struct since *since, struct judged *judged)
-{
-	map_remove(&since->judged, &judged->by_path);
-	free(judged->path);
-	free(judged);
-}
-
 static bool may_list(const struct since *since, const struct zk_past_znode *dir)
 {
 	const struct zk_acls *all[] = {&dir->acls, &dir->last_acls, &dir->newest_acls};
@@ -134,11 +120,11 @@ static bool may_list(const struct since *since, const struct zk_past_znode *dir)
 
 static void note_verdict(struct since *since, enum verdict verdict)
 {
-	struct judged *judged = mem_zalloc(sizeof(*judged));
+	struct judged *judged =
+		path_map_add(&since->judged, bytes_of_text(since->judging), sizeof(*judged));
 
-	judged->path = since->judging;
 	judged->verdict = verdict;
-	map_insert(&since->judged, &judged->by_path, bytes_of_text(judged->path));
+	free(since->judging);
 	since->judging = NULL;
 	since->is_second_try = false;
 }
@@ -189,7 +175,7 @@ static bool judge(struct since *since, const struct zk_past_change *change,
 		const struct judged *judged;
 
 		path = zk_path_parent(path);
-		judged = find_judged(since, path);
+		judged = path_map_find(&since->judged, path);
 		if (!judged) {
 			ask_dir(since, path, change);
 			return false;
@@ -232,7 +218,6 @@ static bool take_change(struct since *since, const struct zk_past_change *change
 	const struct fs *fs = since->past->fs;
 	enum zk_event_type type = event_of(fs, change);
 	enum verdict verdict = VERDICT_HIDDEN;
-	struct judged *changed;
 
 	if (type != ZK_EVENT_NONE && !judge(since, change, &verdict))
 		return false;
@@ -240,9 +225,8 @@ static bool take_change(struct since *since, const struct zk_past_change *change
 		event_line_append(&since->text, fs, type, change->path, change->zxid);
 	else if (verdict == VERDICT_LOST)
 		event_line_append_lost(&since->text, 1);
-	changed = find_judged(since, change->path);
-	if (changed && change->opcode != ZK_OP_SET_DATA)
-		forget_judged(since, changed);
+	if (change->opcode != ZK_OP_SET_DATA)
+		path_map_remove(&since->judged, path_map_find(&since->judged, change->path));
 	return true;
 }
 
@@ -251,8 +235,7 @@ static void drop_page(struct since *since)
 	free((void *)since->page.encoded.data);
 	since->page = (struct jute_strings){0};
 	since->at = 0;
-	map_for_each (&since->judged, at)
-		forget_judged(since, map_item(at, struct judged, by_path));
+	path_map_clear(&since->judged);
 }
 
 static void take_page(struct since *since)
@@ -334,7 +317,6 @@ static void since_free(struct since *since)
 	readers_release(&since->readers);
 	budget_count(&since->past->fs->budget, &since->counted_size, 0);
 	drop_page(since);
-	map_release(&since->judged);
 	free(since->judging);
 	buf_release(&since->text);
 	credentials_free(since->credentials);
@@ -351,40 +333,6 @@ static bool is_readable(const struct since *since)
 	return since->text.size > 0 || since->error;
 }
 
-/* This may free the stream. */
-static void work(struct since *since)
-{
-	if (may_go_on(since) && since->page.encoded.data)
-		take_page(since);
-	budget_count(&since->past->fs->budget, &since->counted_size,
-		     since->text.capacity + bytes_size(since->page.encoded));
-	readers_wake(&since->readers, is_readable(since));
-	if (may_go_on(since) && (!since->is_complete || since->is_stirred) &&
-	    since->text.size < TEXT_SIZE_LOW)
-		ask_page(since);
-	if (since->is_released && !since->is_asking)
-		since_free(since);
-}
-
-void since_look_again(struct past *past)
-{
-	list_for_each_safe (&past->streams, at) {
-		struct since *since = list_item(at, struct since, link);
-
-		since->is_stirred = true;
-		since->passing_error = 0;
-		work(since);
-	}
-}
-
-void since_free_all(struct past *past)
-{
-	list_for_each_safe (&past->streams, at)
-		since_free(list_item(at, struct since, link));
-}
-
-/* ---- the file ---- */
-
 static bool answer_read(void *data, const struct reading *reading)
 {
 	struct since *since = data;
@@ -400,6 +348,38 @@ static bool answer_read(void *data, const struct reading *reading)
 		request_reply_error(reading->request, error);
 	return error != 0;
 }
+
+/* This may free the stream. */
+static void work(struct since *since)
+{
+	if (may_go_on(since) && since->page.encoded.data)
+		take_page(since);
+	budget_count(&since->past->fs->budget, &since->counted_size,
+		     since->text.capacity + bytes_size(since->page.encoded));
+	readers_wake(&since->readers, is_readable(since), answer_read, since);
+	if (may_go_on(since) && (!since->is_complete || since->is_stirred) &&
+	    since->text.size < TEXT_SIZE_LOW)
+		ask_page(since);
+	if (since->is_released && !since->is_asking)
+		since_free(since);
+}
+
+void since_look_again(struct past *past)
+{
+	list_for_each_item_safe (&past->streams, struct since, since) {
+		since->is_stirred = true;
+		since->passing_error = 0;
+		work(since);
+	}
+}
+
+void since_free_all(struct past *past)
+{
+	list_for_each_safe (&past->streams, at)
+		since_free(list_item(at, struct since, link));
+}
+
+/* ---- the file ---- */
 
 static void on_resolved(void *data, int error, const struct zk_past_answer *answer)
 {
@@ -426,15 +406,13 @@ void since_open(struct request *request, const struct old *old)
 	since = mem_zalloc(sizeof(*since));
 	since->past = old->past;
 	since->credentials = credentials_new(request);
-	since->opening = request;
-	request_hold(request);
+	since->opening = request_hold(request);
 	since->older_count = zk_client_older(session_of(since))->count;
-	readers_init(&since->readers, answer_read, since);
+	readers_init(&since->readers);
 	buf_init(&since->text, SIZE_MAX); /* TEXT_SIZE_LOW and one page */
 	map_init(&since->judged);
-	list_init(&since->link);
 	list_append(&since->past->streams, &since->link);
-	past_start_ticking(since->past);
+	loop_again(request->fs->loop); /* which starts past->tick */
 	if (old->when.kind == ZK_WHEN_ZXID) {
 		since->first_zxid = old->when.value > 0 ? old->when.value : 1;
 		since->cursor.zxid = since->first_zxid;
@@ -454,7 +432,7 @@ void since_read(struct request *request, const struct fuse_file_info *fi, size_t
 	}
 	if (since->complete_zxid != zk_client_last_zxid(session_of(since)))
 		since->is_complete = false;
-	readers_read(&since->readers, request, fi, size, 0);
+	readers_read(&since->readers, request, fi, size, 0, answer_read, since);
 	work(since);
 }
 

@@ -1,4 +1,4 @@
-#include "fs/past/visit.h"
+#include "fs/past/at.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ struct visit {
 static bool permits(const struct visit *visit, const struct old *old, enum attrs_type type,
 		    int want)
 {
-	const struct znode *today = znode_peek(old->past->fs, bytes_of_text(old->path));
+	const struct znode *today = znode_peek(fs_cache(old->past->fs), bytes_of_text(old->path));
 
 	if (today && today->acl.is_known && today->acl.czxid >= old->stat.czxid &&
 	    !credentials_permit(visit->credentials, &today->attrs, type, want))
@@ -86,7 +86,7 @@ void visit_old(struct request *request, struct old *old, int want, unsigned need
 	struct visit *visit = mem_alloc(sizeof(*visit));
 
 	*visit = (struct visit){
-		.request = request,
+		.request = request_hold(request),
 		.credentials = old_is_latest(old) ? NULL : credentials_new(request),
 		.old = old_hold(old),
 		.want = want,
@@ -94,12 +94,9 @@ void visit_old(struct request *request, struct old *old, int want, unsigned need
 		.then = then,
 		.data = data,
 	};
-	request_hold(request);
-	if (visit->credentials) {
+	if (visit->credentials || (want && request->caller.user != 0))
 		visit->need |= OLD_MODES;
-		visit->dir = old == old->root ? NULL : old->parent;
-	} else if (want && request->caller.user != 0) {
-		visit->need |= OLD_MODES;
-	}
+	if (visit->credentials && old != old->root)
+		visit->dir = old->parent;
 	go_on(visit);
 }

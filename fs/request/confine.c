@@ -7,6 +7,7 @@
 #include "fs/core/place.h"
 #include "fs/host/call.h"
 #include "fs/request/request.h"
+#include "fs/request/timer.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/siphash.h"
@@ -67,7 +68,7 @@ static char *find_absolute(const struct request *request, struct bytes target)
 {
 	struct fs *fs = request->fs;
 	char *names = names_of(target);
-	char *found = caller_mounts_find_path(&fs->confinement.mounts, fs->device,
+	char *found = caller_mounts_find_path(&fs->requests.confinement.mounts, fs->kernel.device,
 					      request->caller.thread, names);
 
 	free(names);
@@ -101,7 +102,7 @@ static bool climb_stays(const struct request *request, const char *path, enum li
 	buf_append_text(&link, prefix_of(place));
 	place_append_path(fs, path, &link);
 	buf_append(&link, "", 1);
-	stays = caller_mounts_allow_climb(&fs->confinement.mounts, fs->device,
+	stays = caller_mounts_allow_climb(&fs->requests.confinement.mounts, fs->kernel.device,
 					  request->caller.thread, (const char *)link.data,
 					  step_count);
 	buf_release(&link);
@@ -193,7 +194,7 @@ struct withheld {
 
 static void log_refusal(struct fs *fs, const char *path)
 {
-	struct confinement *confinement = &fs->confinement;
+	struct confinement *confinement = &fs->requests.confinement;
 	uint64_t hash = siphash((const uint64_t[2]){0}, path, strlen(path));
 	msec_t now_ms = loop_now_ms(fs->loop);
 
@@ -235,12 +236,12 @@ static void answer_by_call(uv_timer_t *timer)
 	struct withheld *withheld = timer->data;
 	struct request *request = withheld->request;
 	struct fs *fs = request->fs;
-	enum system_call call = caller_mounts_know_threads(&fs->confinement.mounts)
+	enum system_call call = caller_mounts_know_threads(&fs->requests.confinement.mounts)
 					? call_of_thread(request->caller.thread)
 					: CALL_UNKNOWN;
 
 	if (call == CALL_PENDING && loop_now_ms(fs->loop) - request->begun_ms < THREAD_DELAY_MS) {
-		(void)uv_timer_start(timer, answer_by_call, 1, 0); /* it is open */
+		timer_start(timer, answer_by_call, 1);
 		return;
 	}
 	if (call == CALL_READLINK) {
@@ -257,15 +258,13 @@ static void withhold(struct request *request, const char *path, struct bytes tar
 {
 	struct withheld *withheld = mem_alloc(sizeof(*withheld));
 
-	*withheld = (struct withheld){.request = request,
+	*withheld = (struct withheld){.request = request_hold(request),
 				      .error = error,
 				      .path = mem_strdup(path),
 				      .target = bytes_dup(target)};
-	request_hold(request);
 	request->data = withheld;
 	request->on_withdraw = on_withdraw;
-	(void)uv_timer_init(&request->fs->loop->uv, &withheld->timer); /* it can't fail */
-	withheld->timer.data = withheld;
+	timer_init(&withheld->timer, request->fs, withheld);
 	answer_by_call(&withheld->timer);
 }
 

@@ -1,9 +1,7 @@
 #ifndef FS_CONFINE_H
 #define FS_CONFINE_H
 
-#include "fs/host/caller_mounts.h"
 #include "src/base/bytes.h"
-#include "src/base/msec.h"
 
 struct request;
 
@@ -27,17 +25,6 @@ struct request;
  * The kernel walks on after the answer, unseen. So a local rename at that moment can change where a
  * climb ends, and readlink(2) also passes through the links in the directories of its path.
  */
-
-/* The log names that many different links within a period, each of them once. */
-enum { CONFINE_LOGGED_MAX = 10, CONFINE_PERIOD_MS = 10 * 60 * 1000 };
-
-/* All zeros is the initial state. */
-struct confinement {
-	struct caller_mounts mounts;
-	uint64_t logged[CONFINE_LOGGED_MAX]; /* hashes of paths */
-	unsigned logged_count;
-	msec_t logged_until_ms;
-};
 
 /* Where the kernel has the link. */
 enum link_place {

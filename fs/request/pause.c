@@ -1,5 +1,6 @@
 #include "fs/request/pause.h"
 
+#include "fs/request/timer.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 
@@ -12,7 +13,7 @@ struct pause {
 
 static void end_pause(struct pause *pause)
 {
-	node_drop(pause->request->fs, pause->node);
+	node_drop(pause->request->fs->nodes, pause->node);
 	request_drop(pause->request);
 	uv_close((uv_handle_t *)&pause->timer, loop_free_data);
 }
@@ -36,13 +37,10 @@ void pause_request(struct request *request, struct node *node, pause_fn then)
 	struct pause *pause = mem_alloc(sizeof(*pause));
 
 	ASSERT(!request->answered);
-	*pause = (struct pause){.request = request, .node = node, .then = then};
-	request_hold(request);
-	node_hold(node);
+	*pause = (struct pause){
+		.request = request_hold(request), .node = node_hold(node), .then = then};
 	request->data = pause;
 	request->on_withdraw = on_withdraw;
-	/* Both calls fail only for a closed handle or without a callback. */
-	(void)uv_timer_init(&request->fs->loop->uv, &pause->timer);
-	pause->timer.data = pause;
-	(void)uv_timer_start(&pause->timer, on_timer, 1, 0);
+	timer_init(&pause->timer, request->fs, pause);
+	timer_start(&pause->timer, on_timer, 1);
 }

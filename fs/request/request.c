@@ -4,30 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/reply.h"
-#include "fs/host/options.h"
+#include "fs/core/inval.h"
 #include "fs/host/signals.h"
 #include "fs/inode/node.h"
+#include "fs/request/shown.h"
+#include "fs/request/timer.h"
 #include "fs/request/trace.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/client_outcome.h"
 #include "src/zk/code.h"
-
-/*
- * After a signal, the answer under way has this time to arrive. Any signal
- * interrupts a caller that waits for FUSE, SIGCHLD too, and programs don't
- * expect EINTR from a file system.
- */
-enum { INTERRUPT_GRACE_MS = 100 };
-
-/* The end of a caller's wait. It lives until its timer has been closed. */
-struct deadline {
-	uv_timer_t timer;
-	struct request *request; /* NULL: answered meanwhile */
-	int error;               /* what the caller gets then */
-};
 
 static void free_if_done(struct request *request)
 {
@@ -46,26 +33,17 @@ static void unlock(struct request *request)
 	for (int i = 0; i < 2; i++) {
 		if (!request->dirs[i])
 			continue;
-		ASSERT(request->dirs[i]->locked_dir > 0);
-		request->dirs[i]->locked_dir--;
-		node_drop(fs, request->dirs[i]);
+		ASSERT(request->dirs[i]->locked.dir > 0);
+		request->dirs[i]->locked.dir--;
+		node_drop(fs->nodes, request->dirs[i]);
 	}
 	if (request->inode) {
-		ASSERT(request->inode->locked_inode > 0);
-		request->inode->locked_inode--;
-		node_drop(fs, request->inode);
+		ASSERT(request->inode->locked.inode > 0);
+		request->inode->locked.inode--;
+		node_drop(fs->nodes, request->inode);
 	}
 	if (request->dirs[0] || request->inode)
-		fs->on_unlocked(fs);
-}
-
-static void end_deadline(struct request *request)
-{
-	if (!request->deadline)
-		return;
-	request->deadline->request = NULL;
-	uv_close((uv_handle_t *)&request->deadline->timer, loop_free_data);
-	request->deadline = NULL;
+		fs->handoff.may_inject = true;
 }
 
 /* Begin an answer: give it to the result, then call end_answer. NULL: there was one before. */
@@ -78,9 +56,9 @@ static fuse_req_t begin_answer(struct request *request)
 	request->answered = true;
 	request->fuse = NULL;
 	list_remove(&request->link);
-	end_deadline(request);
-	predecessors_note_wait(&request->fs->predecessors, &request->caller, request->begun_ms,
-			       loop_now_ms(request->fs->loop));
+	timer_free(request->deadline);
+	predecessors_note_wait(&request->fs->names.predecessors, &request->caller,
+			       request->begun_ms, loop_now_ms(request->fs->loop));
 	return fuse;
 }
 
@@ -89,6 +67,13 @@ static void end_answer(struct request *request)
 	trace_end(&request->trace, 0);
 	unlock(request);
 	free_if_done(request);
+}
+
+/* end_answer after a reply function of libfuse. Returns whether the kernel has taken that. */
+static bool end_sent_answer(struct request *request, int result)
+{
+	end_answer(request);
+	return result == 0;
 }
 
 static void withdraw(struct request *request, int error)
@@ -110,7 +95,7 @@ static void withdraw(struct request *request, int error)
 
 static uint64_t time_left_ms(const struct request *request)
 {
-	uint64_t max_ms = request->fs->wait_max_ms;
+	uint64_t max_ms = request->fs->kernel.wait_max_ms;
 	uint64_t waited_ms = (uint64_t)(loop_now_ms(request->fs->loop) - request->begun_ms);
 
 	if (max_ms == 0)
@@ -138,37 +123,28 @@ static bool outlasts_signal(const struct request *request)
 
 static void on_deadline(uv_timer_t *timer)
 {
-	struct deadline *deadline = timer->data;
+	struct request *request = timer->data;
 
-	if (!deadline->request)
-		return;
 	/* The kernel tells of the first signal only, so a fatal one is looked for again. */
-	if (outlasts_signal(deadline->request))
-		(void)uv_timer_start(timer, on_deadline, INTERRUPT_GRACE_MS, 0); /* it is open */
+	if (outlasts_signal(request))
+		timer_start(timer, on_deadline, INTERRUPT_GRACE_MS);
 	else
-		withdraw(deadline->request, deadline->error);
+		withdraw(request, request->interrupted ? EINTR : ETIMEDOUT);
 }
 
 /* Set the end of the wait, or change it, but not beyond the kernel's limit. */
-static void set_deadline(struct request *request, uint64_t ms, int error)
+static void set_deadline(struct request *request, uint64_t ms)
 {
-	struct deadline *deadline = request->deadline;
 	uint64_t left_ms = time_left_ms(request);
 
-	if (!deadline) {
-		deadline = request->deadline = mem_zalloc(sizeof(*deadline));
-		deadline->request = request;
-		/* Both calls fail only for a closed handle or without a callback. */
-		(void)uv_timer_init(&request->fs->loop->uv, &deadline->timer);
-		deadline->timer.data = deadline;
-	}
-	deadline->error = error;
-	(void)uv_timer_start(&deadline->timer, on_deadline, ms < left_ms ? ms : left_ms, 0);
+	if (!request->deadline)
+		request->deadline = timer_new(request->fs, request);
+	timer_start(request->deadline, on_deadline, ms < left_ms ? ms : left_ms);
 }
 
 static msec_t grace_ms(const struct request *request)
 {
-	if (!request->fs->session_live)
+	if (!request->fs->session.is_live)
 		return 0;
 	if (request->patient_until_ms == 0)
 		return INTERRUPT_GRACE_MS;
@@ -181,12 +157,11 @@ static void on_interrupt(fuse_req_t fuse, void *data)
 {
 	struct request *request = data;
 
-	(void)fuse;
 	if (request->answered || request->interrupted)
 		return;
 	request->interrupted = true;
 	request->interrupted_ms = loop_now_ms(request->fs->loop);
-	set_deadline(request, (uint64_t)grace_ms(request), EINTR);
+	set_deadline(request, (uint64_t)grace_ms(request));
 }
 
 struct request *request_begin(struct fs *fs, fuse_req_t fuse)
@@ -196,16 +171,16 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 
 	request->fs = fs;
 	request->fuse = fuse;
-	request->trace = fs->trace;
-	fs->trace = NULL;
+	request->trace = fs->handoff.trace;
+	fs->handoff.trace = NULL;
 	request->caller = (struct viewer){.thread = context->pid,
 					  .user = context->uid,
 					  .group = context->gid,
 					  .umask = context->umask & 0777};
 	request->begun_ms = loop_now_ms(fs->loop);
-	list_append(&fs->requests, &request->link);
-	if (fs->wait_max_ms)
-		set_deadline(request, fs->wait_max_ms, ETIMEDOUT);
+	list_append(&fs->requests.all, &request->link);
+	if (fs->kernel.wait_max_ms)
+		set_deadline(request, fs->kernel.wait_max_ms);
 	/* on_interrupt may come from within. */
 	fuse_req_interrupt_func(fuse, on_interrupt, request);
 	return request;
@@ -216,14 +191,14 @@ void request_locks_dir(struct request *request, struct node *dir)
 	struct node **free_slot = request->dirs[0] ? &request->dirs[1] : &request->dirs[0];
 
 	ASSERT(!request->answered && !*free_slot);
-	*free_slot = dir;
-	dir->locked_dir++;
-	node_hold(dir);
+	*free_slot = node_hold(dir);
+	dir->locked.dir++;
 }
 
 struct node *request_follow(struct request *request, struct node *node)
 {
-	struct node *successor = node->successor ? node_find(request->fs, node->successor) : NULL;
+	struct node *successor =
+		node->open.successor ? node_find(request->fs->nodes, node->open.successor) : NULL;
 
 	if (!successor || !successor->file)
 		return node;
@@ -234,15 +209,14 @@ struct node *request_follow(struct request *request, struct node *node)
 void request_locks_inode(struct request *request, struct node *node)
 {
 	ASSERT(!request->answered && !request->inode);
-	request->inode = node;
-	node->locked_inode++;
-	node_hold(node);
+	request->inode = node_hold(node);
+	node->locked.inode++;
 }
 
 void request_wait_at_most(struct request *request, uint64_t ms)
 {
 	if (!request->answered && !request->interrupted)
-		set_deadline(request, ms, ETIMEDOUT);
+		set_deadline(request, ms);
 }
 
 void request_awaits_change(struct request *request, const char *path)
@@ -252,9 +226,10 @@ void request_awaits_change(struct request *request, const char *path)
 	request->awaits_readers |= path != NULL;
 }
 
-void request_hold(struct request *request)
+struct request *request_hold(struct request *request)
 {
 	request->in_flight++;
+	return request;
 }
 
 void request_drop(struct request *request)
@@ -324,7 +299,6 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
 					 .code = ZK_CONNECTIONLOSS};
 	struct submission *submission = mem_alloc(sizeof(*submission));
 	struct zk_change change;
-	uint64_t id;
 	int error;
 
 	*submission = (struct submission){.request = request, .then = then, .data = data};
@@ -333,7 +307,7 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
 	request_hold(request);
 	error = submission->path ? prepare_change(submission, zk_request) : 0;
 	if (!error)
-		error = client_submit(request->fs->client, zk_request, on_reply, submission, &id);
+		error = fetch_submit(request->fs, zk_request, on_reply, submission, NULL);
 	if (error) {
 		request_reply_error(request, -error);
 		end_submission(submission, &refused);
@@ -379,7 +353,7 @@ static fuse_req_t begin_success(struct request *request, struct node *node)
 		return fuse;
 	request->is_late = true;
 	if (node)
-		node->is_being_set = true;
+		node_note_being_set(node);
 	return fuse;
 }
 
@@ -423,7 +397,7 @@ static bool give_success(const struct success *success)
 	if (!request->is_late)
 		return send_success(success) == 0;
 	fuse_req_interrupt_func(success->fuse, NULL, NULL);
-	list_append(&request->fs->requests, &request->link);
+	list_append(&request->fs->requests.all, &request->link);
 	request_hold(request);
 	fresh_when_visible(request->fs, send_late, mem_dup(success, sizeof(*success)));
 	return true;
@@ -435,13 +409,17 @@ static void end_success(struct request *request)
 		end_answer(request);
 }
 
-static void reply_plainly(struct success success)
+/* Return whether the kernel takes the answer. */
+static bool reply_plainly(struct success success)
 {
+	bool taken;
+
 	success.fuse = begin_success(success.request, NULL);
 	if (!success.fuse)
-		return;
-	(void)give_success(&success);
+		return false;
+	taken = give_success(&success);
 	end_success(success.request);
+	return taken;
 }
 
 void request_reply_error(struct request *request, int error)
@@ -456,8 +434,8 @@ void request_reply_error(struct request *request, int error)
 	if (!fuse)
 		return;
 	if (error == ESTALE)
-		retry_note_refusal(&request->fs->retries, request->caller.thread, RETRY_ANY_NODE,
-				   loop_now_ms(request->fs->loop));
+		retry_note_refusal(&request->fs->requests.retries, request->caller.thread,
+				   RETRY_ANY_NODE, loop_now_ms(request->fs->loop));
 	(void)fuse_reply_err(fuse, error);
 	trace_end(&request->trace, error);
 	end_answer(request);
@@ -466,21 +444,21 @@ void request_reply_error(struct request *request, int error)
 /* The kernel gets a reference. */
 static void take(struct fs *fs, struct node *node)
 {
-	if (node->lookup_count++ == 0)
-		znode_held(fs, node->znode);
+	if (node->slot.lookup_count++ == 0)
+		znode_held(fs_cache(fs), node->znode);
 }
 
 /* The kernel didn't take the reference, if taken is false. */
 static void untake(struct fs *fs, struct node *node, bool taken)
 {
-	node_forget(fs, node, node_is_root(node) || taken ? 0 : 1);
+	node_forget(fs->nodes, node, node_is_root(node) || taken ? 0 : 1);
 }
 
 /*
  * The kernel may not cache the entry in three cases. A name in a mode directory is
  * found only by its maker; others create anew, or get EEXIST. And while the
  * notifier has changes of the directory to repeat, it must look up which node it
- * deletes (inject_is_behind). A name found after its directory was replaced belongs to the new
+ * deletes (node_is_behind). A name found after its directory was replaced belongs to the new
  * directory, whose mode may be stricter.
  */
 static void fill_entry(struct request *request, struct node *node,
@@ -489,11 +467,10 @@ static void fill_entry(struct request *request, struct node *node,
 	const struct node *dir = request->dirs[0];
 
 	node_entry(request->fs, node, &request->caller, ret_entry);
-	if (dir &&
-	    (dir->kind == NODE_MODE || !dir->attached || request->fs->is_behind(request->fs, dir)))
+	if (dir && (dir->kind == NODE_MODE || !dir->attached || node_is_behind(request->fs, dir)))
 		ret_entry->entry_timeout = 0;
-	node->cached_until_ms =
-		loop_now_ms(request->fs->loop) + (msec_t)(ret_entry->entry_timeout * 1000);
+	inval_note_lifetime(node, loop_now_ms(request->fs->loop) +
+					  (msec_t)(ret_entry->entry_timeout * 1000));
 }
 
 static bool reply_with_entry(struct success *success, struct node *node)
@@ -504,7 +481,7 @@ static bool reply_with_entry(struct success *success, struct node *node)
 
 	success->fuse = begin_success(request, node);
 	if (!success->fuse) {
-		node_forget(fs, node, 0);
+		node_forget(fs->nodes, node, 0);
 		return false;
 	}
 	fill_entry(request, node, &success->entry);
@@ -518,7 +495,8 @@ static bool reply_with_entry(struct success *success, struct node *node)
 void request_reply_entry(struct request *request, struct node *node)
 {
 	if (!node_is_dir(node))
-		retry_note_entry(&request->fs->retries, request->caller.thread, node->nodeid);
+		retry_note_entry(&request->fs->requests.retries, request->caller.thread,
+				 node->nodeid);
 	(void)reply_with_entry(&(struct success){SUCCESS_ENTRY, .request = request}, node);
 }
 
@@ -549,14 +527,7 @@ bool request_reply_create(struct request *request, struct node *node, struct fus
 
 bool request_reply_open(struct request *request, struct fuse_file_info *fi)
 {
-	struct success success = {SUCCESS_OPEN, request, begin_success(request, NULL), .fi = *fi};
-	bool taken;
-
-	if (!success.fuse)
-		return false;
-	taken = give_success(&success);
-	end_success(request);
-	return taken;
+	return reply_plainly((struct success){SUCCESS_OPEN, .request = request, .fi = *fi});
 }
 
 void request_reply_attr(struct request *request, struct node *node)
@@ -567,7 +538,7 @@ void request_reply_attr(struct request *request, struct node *node)
 	if (!success.fuse)
 		return;
 	if (!node_is_dir(node))
-		retry_note_attr(&request->fs->retries, request->caller.thread);
+		retry_note_attr(&request->fs->requests.retries, request->caller.thread);
 	node_stat(request->fs, node, &request->caller, stat);
 	if (request->moved_ino)
 		stat->st_ino = request->moved_ino; /* uncached: changes invalidate another inode */
@@ -580,23 +551,16 @@ void request_reply_attr(struct request *request, struct node *node)
 bool request_reply_own_entry(struct request *request, const struct fuse_entry_param *entry)
 {
 	fuse_req_t fuse = begin_answer(request);
-	bool taken;
 
-	if (!fuse)
-		return false;
-	taken = fuse_reply_entry(fuse, entry) == 0;
-	end_answer(request);
-	return taken;
+	return fuse && end_sent_answer(request, fuse_reply_entry(fuse, entry));
 }
 
 void request_reply_own_attr(struct request *request, const struct stat *stat, double timeout)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_attr(fuse, stat, timeout);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_attr(fuse, stat, timeout));
 }
 
 void request_reply_write(struct request *request, size_t size)
@@ -608,64 +572,56 @@ void request_reply_data(struct request *request, const void *data, size_t size)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_buf(fuse, data, size);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_buf(fuse, data, size));
 }
 
-void request_reply_xattr_size(struct request *request, size_t size)
+void request_reply_xattr(struct request *request, size_t size, struct bytes value)
 {
-	fuse_req_t fuse = begin_answer(request);
+	fuse_req_t fuse;
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_xattr(fuse, size);
-	end_answer(request);
+	if (size > 0 && size < bytes_size(value))
+		request_reply_error(request, ERANGE);
+	else if (size > 0)
+		request_reply_data(request, value.data, bytes_size(value));
+	else if ((fuse = begin_answer(request)))
+		end_sent_answer(request, fuse_reply_xattr(fuse, bytes_size(value)));
 }
 
 void request_reply_statfs(struct request *request, const struct statvfs *statfs)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_statfs(fuse, statfs);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_statfs(fuse, statfs));
 }
 
 void request_reply_offset(struct request *request, off_t offset)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_lseek(fuse, offset);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_lseek(fuse, offset));
 }
 
 void request_reply_lock(struct request *request, const struct flock *lock)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_lock(fuse, lock);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_lock(fuse, lock));
 }
 
 void request_reply_ioctl(struct request *request, const void *output, size_t size)
 {
 	fuse_req_t fuse = begin_answer(request);
 
-	if (!fuse)
-		return;
-	(void)fuse_reply_ioctl(fuse, 0, output, size);
-	end_answer(request);
+	if (fuse)
+		end_sent_answer(request, fuse_reply_ioctl(fuse, 0, output, size));
 }
 
 void request_fail_all(struct fs *fs, int error)
 {
-	for (struct list *at; (at = list_first(&fs->requests));)
+	for (struct list *at; (at = list_first(&fs->requests.all));)
 		withdraw(list_item(at, struct request, link), error);
 }

@@ -3,10 +3,7 @@
 
 #include <stdint.h>
 
-#include "fs/core/fs.h"
-#include "fs/request/checks.h"
-#include "src/base/buf.h"
-#include "src/client/client.h"
+#include "fs/core/checks.h"
 
 /*
  * A FUSE request from its arrival until both its answer has been given and the
@@ -33,10 +30,8 @@
  * until its continuation has returned), one request_reply_*; it is freed when
  * it is answered and nothing is in flight for it.
  */
-struct request;
-
 struct request {
-	struct list link; /* in fs->requests while unanswered or late */
+	struct list link; /* in fs->requests.all while unanswered or late */
 	struct fs *fs;
 	fuse_req_t fuse;
 	struct viewer caller;
@@ -54,7 +49,7 @@ struct request {
 	bool interrupted; /* by a signal: the wait ends soon */
 	msec_t interrupted_ms;
 	msec_t patient_until_ms; /* at fs/session/gate.h: a handled signal waits until then; or 0 */
-	struct deadline *deadline; /* the latest end of the wait, or NULL */
+	uv_timer_t *deadline;    /* while unanswered: the latest end of the wait, or NULL */
 	msec_t begun_ms;
 	struct trace *trace; /* or NULL */
 	/* Runs once if the caller stops waiting (EINTR, ETIMEDOUT), before the answer. */
@@ -74,7 +69,7 @@ struct node *request_follow(struct request *request, struct node *node);
 
 /* Let the caller wait no longer than that: on_withdraw runs then, and the answer is ETIMEDOUT. */
 void request_wait_at_most(struct request *request, uint64_t ms);
-/* No request waits beyond fs->wait_max_ms. Whether this one has reached that limit. */
+/* No request waits beyond fs->kernel.wait_max_ms. Whether this one has reached that limit. */
 bool request_is_overdue(const struct request *request);
 
 /*
@@ -84,7 +79,7 @@ bool request_is_overdue(const struct request *request);
 void request_awaits_change(struct request *request, const char *path);
 
 /* Keep the request while something other than request_submit will come back to it. */
-void request_hold(struct request *request);
+struct request *request_hold(struct request *request);
 void request_drop(struct request *request);
 
 /*
@@ -127,11 +122,18 @@ bool request_reply_own_entry(struct request *request, const struct fuse_entry_pa
 void request_reply_own_attr(struct request *request, const struct stat *stat, double timeout);
 void request_reply_write(struct request *request, size_t size);
 void request_reply_data(struct request *request, const void *data, size_t size);
-void request_reply_xattr_size(struct request *request, size_t size);
+/* size is that of the caller's buffer. With 0, it wants only the size of the value. */
+void request_reply_xattr(struct request *request, size_t size, struct bytes value);
 void request_reply_statfs(struct request *request, const struct statvfs *statfs);
 void request_reply_offset(struct request *request, off_t offset);
 void request_reply_lock(struct request *request, const struct flock *lock);
 void request_reply_ioctl(struct request *request, const void *output, size_t size);
+
+/* Whether a READ fills the page cache. The kernel names the lock owner in each direct one. */
+static inline bool zkfs_read_is_for_cache(const struct fuse_file_info *fi)
+{
+	return fi->lock_owner == 0;
+}
 
 /* Answer every waiting caller with error: the mount is ending. Call fresh_release first. */
 void request_fail_all(struct fs *fs, int error);

@@ -22,18 +22,6 @@
 
 enum { ARGUMENTS_MAX = 24 };
 
-struct child_process {
-	uv_process_t process;
-	const struct child_callbacks *callbacks;
-	void *data;
-	/* Pipes; the child's ends are closed once it runs. */
-	int control[2];
-	int report[2];
-	int output[2];
-	struct messages *report_lines;
-	struct messages *output_lines;
-};
-
 static void close_fd(int *fd)
 {
 	if (*fd >= 0)
@@ -328,17 +316,9 @@ static void on_process_exit(uv_process_t *process, int64_t status, int signal)
 		(void)snprintf(how, sizeof(how), "was killed by signal %d", signal);
 	else
 		(void)snprintf(how, sizeof(how), "exited with status %d", (int)status);
-	/* A process that it has started may keep the pipe open, so its end is not waited for. */
-	messages_drain(child->output_lines);
-	messages_free(child->output_lines);
-	messages_free(child->report_lines);
+	child->then(child->data, !signal && status == 0, how);
 	close_pipes(child);
 	uv_close((uv_handle_t *)process, loop_free_data);
-	child->callbacks->on_exit(child->data, !signal && status == 0, how);
-}
-
-static void ignore_end(void *data, int error)
-{
 }
 
 static int spawn(struct child_process *child, struct loop *loop, const struct command *command,
@@ -372,20 +352,17 @@ static int spawn(struct child_process *child, struct loop *loop, const struct co
 	close_fd(&child->control[0]);
 	close_fd(&child->report[1]);
 	close_fd(&child->output[1]);
-	child->output_lines = messages_new(loop, child->output[0], child->callbacks->on_message,
-					   ignore_end, child->data);
-	child->report_lines = messages_new(loop, child->report[0], child->callbacks->on_report,
-					   ignore_end, child->data);
 	return 0;
 }
 
 /* NULL with errno if there are no descriptors. */
-static struct child_process *child_new(const struct child_callbacks *callbacks, void *data)
+static struct child_process *child_new(void (*then)(void *data, bool is_clean, const char *how),
+				       void *data)
 {
 	struct child_process *child = mem_alloc(sizeof(*child));
 	int error;
 
-	*child = (struct child_process){.callbacks = callbacks,
+	*child = (struct child_process){.then = then,
 					.data = data,
 					.control = {-1, -1},
 					.report = {-1, -1},
@@ -401,12 +378,12 @@ static struct child_process *child_new(const struct child_callbacks *callbacks, 
 }
 
 int child_start(struct loop *loop, const struct child_setup *setup,
-		const struct child_callbacks *callbacks, void *data,
+		void (*then)(void *data, bool is_clean, const char *how), void *data,
 		struct child_process **ret_child, struct error *ret_error)
 {
 	struct command command = {0};
 	int socket_fd = bind_loopback(setup->port.number);
-	struct child_process *child = socket_fd < 0 ? NULL : child_new(callbacks, data);
+	struct child_process *child = socket_fd < 0 ? NULL : child_new(then, data);
 	int error = socket_fd < 0 ? socket_fd : -errno;
 
 	make_command(&command, setup);
@@ -425,9 +402,4 @@ int child_start(struct loop *loop, const struct child_setup *setup,
 void child_stop(struct child_process *child)
 {
 	close_fd(&child->control[1]);
-}
-
-int child_pid(const struct child_process *child)
-{
-	return child->process.pid;
 }

@@ -4,9 +4,8 @@
 #include <stdint.h>
 
 #include "fs/host/options.h"
-#include "fs/server/messages.h"
-#include "src/base/error.h"
 #include "src/base/needs.h"
+#include "src/io/loop.h"
 
 /*
  * One run of zkfsd as a child process. It ends when its control pipe closes.
@@ -32,7 +31,16 @@
  *
  * If a release can't keep this, raise OLDEST_KEPT_MOUNT in scripts/after-upgrade.
  */
-struct child_process;
+struct child_process {
+	uv_process_t process;
+	/* It has ended, and is freed next. how is a phrase such as "was killed by signal 9". */
+	void (*then)(void *data, bool is_clean, const char *how);
+	void *data;
+	/* Pipes; the child's ends are closed once it runs. */
+	int control[2];
+	int report[2]; /* --port-fd; see zkfsd/command_line.h */
+	int output[2]; /* its stdout and stderr */
+};
 
 /*
  * The loopback port on which each child serves this mount. zkfs keeps it bound, so that no other
@@ -56,13 +64,6 @@ struct child_setup {
 	bool logs_debug; /* otherwise its level is info */
 };
 
-struct child_callbacks {
-	messages_line_fn *on_message; /* a line of its stdout or stderr */
-	messages_line_fn *on_report;  /* a line of --port-fd; see zkfsd/command_line.h */
-	/* The last call. how is a phrase such as "was killed by signal 9". The child is freed. */
-	void (*on_exit)(void *data, bool is_clean, const char *how);
-};
-
 /* Declares the files that each start opens before the server has read its configuration. */
 void child_declare_needs(const struct fs_options *options, struct needs *needs);
 
@@ -72,10 +73,9 @@ void child_setup_release(struct child_setup *setup);
 
 /* Returns 0, or a negative errno. */
 int child_start(struct loop *loop, const struct child_setup *setup,
-		const struct child_callbacks *callbacks, void *data,
+		void (*then)(void *data, bool is_clean, const char *how), void *data,
 		struct child_process **ret_child, struct error *ret_error);
-/* Ask it to end; on_exit follows. */
+/* Ask it to end; then follows. */
 void child_stop(struct child_process *child);
-int child_pid(const struct child_process *child);
 
 #endif

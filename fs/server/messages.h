@@ -17,14 +17,14 @@ enum { MESSAGES_LINE_SIZE_MAX = 4096 };
 
 /* line has no newline, and is valid during the call. */
 typedef void messages_line_fn(void *data, const char *line);
-/* The last call: every writer has closed the pipe (0), or it can't be read (an errno). */
-typedef void messages_end_fn(void *data, int error);
 
 /* fd stays the caller's, and open until messages_free. NULL if the loop can't wait for it. */
-struct messages *messages_new(struct loop *loop, int fd, messages_line_fn *on_line,
-			      messages_end_fn *on_end, void *data);
-/* The writer has ended: take what is still in the pipe. NULL is fine. */
-void messages_drain(struct messages *messages);
-void messages_free(struct messages *messages); /* calls nothing; NULL is fine */
+struct messages *messages_new(struct loop *loop, int fd, uv_poll_cb on_readable, void *data);
+/*
+ * Read once, and pass the lines and the poll's data to on_line. Returns the number of bytes, or
+ * -EAGAIN. After 0 (every writer has closed the pipe) or another error, the loop stops polling.
+ */
+ssize_t messages_read(struct messages *messages, messages_line_fn *on_line);
+void messages_free(struct messages *messages); /* NULL is fine */
 
 #endif

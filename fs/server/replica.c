@@ -8,7 +8,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "fs/base/times.h"
 #include "fs/server/child.h"
+#include "fs/server/messages.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -16,9 +18,6 @@
 
 enum {
 	EARLY_LINES_SIZE_MAX = 256 << 10,
-	/* A replica may need long to recover its log, or wait for that of an earlier mount to end.
-	 */
-	START_SILENCE_MAX_MS = 120000,
 };
 
 /*
@@ -32,7 +31,9 @@ struct replica {
 	struct loop *loop;
 	const struct fs_options *options;
 	enum state state;
-	struct child_process *child; /* NULL: none runs */
+	struct child_process *child;   /* NULL: none runs */
+	struct messages *output_lines; /* this and the next: of the child; or NULL */
+	struct messages *report_lines;
 	struct child_setup setup;
 	uv_timer_t timer; /* ends the first start, or a pause */
 	msec_t pause_ms;  /* the last one; 0: none yet */
@@ -46,8 +47,7 @@ struct replica {
 	char *servers;
 	char *log_file;
 	char *pid_file;
-	void (*on_restarted)(void *data);
-	void *data;
+	struct client *client; /* or NULL; it is not used in STOPPING */
 };
 
 static void set_text(char **field, const char *text)
@@ -130,6 +130,8 @@ static void on_report(void *data, const char *text)
 	bool is_restart = replica->state == RESTARTING;
 	/* The pid file is the last name that a server with runAs sends as root. */
 	bool takes_names = replica->state == FIRST_START && !replica->pid_file;
+	struct zk_servers servers;
+	struct error why;
 
 	if (strcmp(text, "drops-root") == 0) {
 		disk_distrust_links();
@@ -147,9 +149,11 @@ static void on_report(void *data, const char *text)
 	replica->serving_since_ms = loop_now_ms(replica->loop);
 	if (!is_restart)
 		return;
-	log_info("replica", "it was restarted as process %d", child_pid(replica->child));
-	if (replica->on_restarted)
-		replica->on_restarted(replica->data);
+	log_info("replica", "it was restarted as process %d", replica->child->process.pid);
+	if (!replica->client || zk_servers_parse(text, &servers, &why) != 0)
+		return;
+	client_set_first_port(replica->client, servers.servers[0].port);
+	zk_servers_release(&servers);
 }
 
 static void on_pause_over(uv_timer_t *timer);
@@ -175,6 +179,12 @@ static void on_child_exit(void *data, bool is_clean, const char *how)
 {
 	struct replica *replica = data;
 
+	/* A process that it has started may keep the pipe open, so its end is not waited for. */
+	while (replica->output_lines && messages_read(replica->output_lines, on_message) > 0)
+		continue;
+	messages_free(replica->output_lines);
+	messages_free(replica->report_lines);
+	replica->output_lines = replica->report_lines = NULL;
 	replica->child = NULL;
 	replica_forget_warning(replica);
 	free(replica->last_exit);
@@ -184,17 +194,35 @@ static void on_child_exit(void *data, bool is_clean, const char *how)
 		begin_pause(replica, is_clean && replica->state == SERVING);
 }
 
+static void on_output_readable(uv_poll_t *poll, int status, int events)
+{
+	const struct replica *replica = poll->data;
+
+	(void)messages_read(replica->output_lines, on_message); /* the loop comes back for more */
+}
+
+static void on_report_readable(uv_poll_t *poll, int status, int events)
+{
+	const struct replica *replica = poll->data;
+
+	(void)messages_read(replica->report_lines, on_report);
+}
+
 static int start_child(struct replica *replica, struct error *ret_error)
 {
-	static const struct child_callbacks callbacks = {
-		.on_message = on_message,
-		.on_report = on_report,
-		.on_exit = on_child_exit,
-	};
+	struct loop *loop = replica->loop;
+	int error;
 
 	set_text(&replica->complaint, NULL);
-	return child_start(replica->loop, &replica->setup, &callbacks, replica, &replica->child,
-			   ret_error);
+	error = child_start(loop, &replica->setup, on_child_exit, replica, &replica->child,
+			    ret_error);
+	if (error)
+		return error;
+	replica->output_lines =
+		messages_new(loop, replica->child->output[0], on_output_readable, replica);
+	replica->report_lines =
+		messages_new(loop, replica->child->report[0], on_report_readable, replica);
+	return 0;
 }
 
 /* An embedded replica would begin again with an empty tree, and the mount would show that. */
@@ -324,10 +352,9 @@ int replica_start(struct loop *loop, const struct fs_options *options, struct re
 	return status;
 }
 
-void replica_observe(struct replica *replica, void (*on_restarted)(void *data), void *data)
+void replica_set_client(struct replica *replica, struct client *client)
 {
-	replica->on_restarted = on_restarted;
-	replica->data = data;
+	replica->client = client;
 }
 
 void replica_follow_log_level(struct replica *replica)
@@ -335,7 +362,7 @@ void replica_follow_log_level(struct replica *replica)
 	bool logs_debug = log_level() == LOG_LEVEL_DEBUG;
 
 	if (replica->child && logs_debug != replica->setup.logs_debug)
-		(void)kill(child_pid(replica->child),
+		(void)kill(replica->child->process.pid,
 			   logs_debug ? SIGUSR1 : SIGUSR2); /* or it ended */
 	replica->setup.logs_debug = logs_debug;
 }
@@ -392,7 +419,7 @@ void replica_print_status(const struct replica *replica, struct buf *buf)
 	else
 		buf_printf(buf, "replica %s\n", replica->child ? "starting" : "down");
 	if (replica->child)
-		buf_printf(buf, "replica_pid %d\n", child_pid(replica->child));
+		buf_printf(buf, "replica_pid %d\n", replica->child->process.pid);
 	buf_printf(buf, "replica_restarts %u\n", replica->restart_count);
 	if (replica->last_exit)
 		buf_printf(buf, "replica_last_exit %s\n", replica->last_exit);

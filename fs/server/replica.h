@@ -6,7 +6,7 @@
 #include "fs/host/options.h"
 #include "fs/host/report.h"
 #include "src/base/buf.h"
-#include "src/base/error.h"
+#include "src/client/client.h"
 #include "src/io/loop.h"
 
 /*
@@ -30,8 +30,8 @@ enum { REPLICA_PAUSE_MIN_MS = 250, REPLICA_PAUSE_MAX_MS = 30000, REPLICA_STEADY_
 int replica_start(struct loop *loop, const struct fs_options *options, struct report *report,
 		  struct replica **ret_replica, struct error *ret_error);
 
-/* on_restarted runs each time a new replica serves; replica_servers may have changed then. */
-void replica_observe(struct replica *replica, void (*on_restarted)(void *data), void *data);
+/* With clientPort=0, each start has another port. This client is given the new one. */
+void replica_set_client(struct replica *replica, struct client *client);
 
 /*
  * Call it after the log level has changed. The replica's own level is never below info: its lines

@@ -95,7 +95,7 @@ static void on_target(const struct zk_reply *reply, void *data)
 static void ask_next(struct search *search, struct zk_request *request,
 		     zk_client_on_reply *on_reply)
 {
-	if (client_submit(search->fs->client, request, on_reply, search, NULL) != 0)
+	if (fetch_submit(search->fs, request, on_reply, search, NULL) != 0)
 		answer(search, &(struct zk_reply){.outcome = ZK_OUTCOME_DROPPED}, NULL);
 }
 
@@ -124,7 +124,7 @@ static void on_children(const struct zk_reply *reply, void *data)
 		answer(search, reply, NULL);
 	} else if (!body.error && has_real_child(&response)) {
 		if (is_root)
-			search->fs->former_link_czxid = response.stat.czxid;
+			search->fs->cache->former_link_czxid = response.stat.czxid;
 		answer(search, reply, NULL);
 	} else {
 		zk_request_get_data(&request, search->path, false);
@@ -147,7 +147,7 @@ static void on_acl(const struct zk_reply *reply, void *data)
 		zk_request_get_acl(&request, search->path);
 		ask_next(search, &request, on_acl);
 	} else if (reply->outcome == ZK_OUTCOME_REPLIED && reply_acl(reply, &response) == 0 &&
-		   root_acl_shows_link(search->fs, &response)) {
+		   root_acl_shows_link(search->fs->cache, &response)) {
 		zk_request_get_children2(&request, search->path, false);
 		ask_next(search, &request, on_children);
 	} else {
@@ -164,7 +164,7 @@ int chroot_check(struct fs *fs, chroot_then_fn then, void *data)
 	*search = (struct search){
 		.fs = fs, .path = bytes_of_text(fs->root_path), .then = then, .data = data};
 	zk_request_get_acl(&request, search->path);
-	error = client_submit(fs->client, &request, on_acl, search, NULL);
+	error = fetch_submit(fs, &request, on_acl, search, NULL);
 	if (error)
 		free(search);
 	return error;

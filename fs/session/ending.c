@@ -16,7 +16,7 @@ enum { GRACE_STEP_MS = 10 };
 
 static bool is_detached(const struct fs *fs)
 {
-	return !fs->device || mountpoint_device(fs->options->dir) != fs->device;
+	return !fs->kernel.device || mountpoint_device(fs->options->dir) != fs->kernel.device;
 }
 
 /* umount -f of a busy mount ends the FUSE session too, but leaves the mount attached. */
@@ -31,7 +31,8 @@ static void on_deadline(uv_timer_t *timer)
 
 	log_error("session",
 		  "the session could not be closed in time; it will expire after its timeout");
-	ending->on_timeout(ending->data);
+	ending->is_overdue = true;
+	loop_stop(ending->fs->loop);
 }
 
 /* The server takes the end of the session for the end of its read lease. */
@@ -49,7 +50,7 @@ static void await_other_locks(uv_timer_t *timer)
 	struct ending *ending = timer->data;
 	struct fs *fs = ending->fs;
 	msec_t left_ms = msec_max(ending->deadline_ms - loop_now_ms(fs->loop), 0);
-	bool has_server = fs->session_live || zk_client_is_moving(client_session(fs->client));
+	bool has_server = fs->session.is_live || zk_client_is_moving(client_session(fs->client));
 
 	if (lock_any_in_transit(fs) && has_server && left_ms > 0) {
 		uv_timer_start(timer, await_other_locks, GRACE_STEP_MS, 0);
@@ -83,7 +84,8 @@ static void await_users(uv_timer_t *timer)
 	struct ending *ending = timer->data;
 	struct fs *fs = ending->fs;
 	bool must_wait =
-		service_must_wait(&ending->service, fs->stop_ms + fs->options->timeout_ms / 2) ||
+		service_must_wait(&ending->service,
+				  fs->ending.stop_ms + fs->options->timeout_ms / STOP_SHARE) ||
 		msec_monotonic() < lock_stop_deadline_ms(fs);
 	struct join *join;
 
@@ -92,7 +94,7 @@ static void await_users(uv_timer_t *timer)
 		uv_timer_start(timer, await_users, GRACE_STEP_MS, 0);
 		return;
 	}
-	fs->closing = true;
+	fs->ending.closing = true;
 	outage_give_up(fs);
 	/* The files are committed and the session is closed in the time of one request. */
 	ending->deadline_ms = loop_now_ms(fs->loop) + fs->options->timeout_ms;
@@ -105,9 +107,9 @@ static void await_users(uv_timer_t *timer)
 	join_end(join);
 }
 
-void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data)
+void ending_init(struct ending *ending, struct fs *fs)
 {
-	*ending = (struct ending){.fs = fs, .on_timeout = on_timeout, .data = data};
+	*ending = (struct ending){.fs = fs};
 	(void)uv_timer_init(&fs->loop->uv, &ending->timer); /* never fails */
 	ending->timer.data = ending;
 }
@@ -117,12 +119,12 @@ void ending_begin(struct ending *ending)
 	struct fs *fs = ending->fs;
 	const char *leased = lock_find_leased(fs);
 
-	fs->is_stopping = true;
-	fs->stop_ms = msec_monotonic();
+	fs->ending.is_stopping = true;
+	fs->ending.stop_ms = msec_monotonic();
 	if (leased) {
 		log_info("lock",
 			 "the mount is stopping, and waits for the holder of %s for up to %.1f s",
-			 leased, (double)(lock_stop_deadline_ms(fs) - fs->stop_ms) / 1000);
+			 leased, (double)(lock_stop_deadline_ms(fs) - fs->ending.stop_ms) / 1000);
 		file_require_fsync(fs, 0);
 	}
 	await_users(&ending->timer);
@@ -134,9 +136,10 @@ void ending_note_flush(const struct request *request, const struct fuse_file_inf
 	struct handle *handle = handle_of(fi);
 
 	/* The checks that read /proc come last. */
-	if (!handle_is_unfinished(handle) || !(fs->is_stopping || lock_find_leased(fs)))
+	if (!handle_is_unfinished(handle) || !(fs->ending.is_stopping || lock_find_leased(fs)))
 		return;
-	if (signals_are_fatal(request->caller.thread) && (fs->is_stopping || is_detached(fs)))
+	if (signals_are_fatal(request->caller.thread) &&
+	    (fs->ending.is_stopping || is_detached(fs)))
 		handle->remembered |= NEEDS_FSYNC;
 }
 

@@ -25,12 +25,10 @@ struct ending {
 	uv_timer_t timer;
 	struct service service;
 	msec_t deadline_ms; /* for steps 2 and 3 */
-	void (*on_timeout)(void *data);
-	void *data;
+	bool is_overdue;    /* the session was not closed by then, and the loop is stopped */
 };
 
-/* on_timeout runs if the client does not report ZK_CLIENT_CLOSED in time. */
-void ending_init(struct ending *ending, struct fs *fs, void (*on_timeout)(void *data), void *data);
+void ending_init(struct ending *ending, struct fs *fs);
 void ending_begin(struct ending *ending);
 /*
  * Call this before each FLUSH of a file. zkrun kills its command when the mount stops or is

@@ -68,7 +68,7 @@ static void begin_search(struct failover *failover)
 
 		client_free(scout->client);
 		*scout = (struct scout){.failover = failover, .answered_ms = INT64_MAX};
-		if (fs->session_live && i == client_server_index(fs->client))
+		if (fs->session.is_live && i == client_server_index(fs->client))
 			continue;
 		scout->client = client_new_at(fs->client, i, &failover->options, &callbacks);
 		zk_request_sync(&sync, bytes_of_text("/"));

@@ -5,17 +5,12 @@
 #include <stdlib.h>
 
 #include "fs/base/reply.h"
+#include "fs/core/inval.h"
 #include "fs/core/place.h"
 #include "fs/file/access.h"
 #include "fs/file/admit.h"
 #include "fs/file/sync.h"
 #include "src/base/mem.h"
-
-/*
- * A server that has not answered a sync after this time counts as silent. Until then, the root's
- * attributes wait for it, and so does a caller that handles a signal.
- */
-enum { PATIENCE_MS = 1000 };
 
 struct waiter {
 	struct list link;
@@ -49,7 +44,7 @@ static void waiter_free(struct waiter *waiter)
 	struct request *request = waiter->call.request;
 
 	list_remove(&waiter->link);
-	node_drop(request->fs, waiter->call.node);
+	node_drop(request->fs->nodes, waiter->call.node);
 	request_drop(request);
 	free(waiter->name);
 	free(waiter);
@@ -122,7 +117,7 @@ static bool is_asking(const struct gate *gate)
 static void fail(struct gate *gate, int error)
 {
 	zk_read_lease_fail(&gate->fs->fresh.lease);
-	release_all(gate, gate->fs->is_stale ? 0 : error);
+	release_all(gate, gate->fs->outage.is_stale ? 0 : error);
 }
 
 static void on_synced(const struct zk_reply *reply, void *data)
@@ -138,9 +133,9 @@ static void on_synced(const struct zk_reply *reply, void *data)
 	grant = gate->has_declined ? ZK_LEASE_DENIED : zk_lease_grant_read(reply->body);
 	zk_read_lease_take(&fs->fresh.lease, grant);
 	fs->fresh.synced_ms = loop_now_ms(fs->loop);
-	fs->fresh.synced_connection = fs->connection_count;
+	fs->fresh.synced_connection = fs->session.connection_count;
 	if (grant == ZK_LEASE_GRANTED)
-		fs->fresh.cached_until_ms = fs->fresh.lease.until_ms;
+		fs->nodes->named_until_ms = fs->fresh.lease.until_ms;
 	if (grant != ZK_LEASE_UNSUPPORTED && !fs->fresh.is_listening)
 		sync_forget_acls(fs);
 	if (!gate->has_declined)
@@ -177,7 +172,7 @@ static void ask_for_stats(struct gate *gate)
 		waiter->awaits_stat = waiter->need == GATE_NAMES || doubts_permission(fs, waiter);
 		if (!waiter->awaits_stat)
 			continue;
-		znode_refresh(fs, path, ZNODE_STAT);
+		znode_refresh(fs_cache(fs), path, ZNODE_STAT);
 		if (waiter->need == GATE_VALUE)
 			admit_prepare(fs, path);
 		has_asked = true;
@@ -186,7 +181,7 @@ static void ask_for_stats(struct gate *gate)
 		return;
 	zk_request_exists(&last, bytes_of_text(fs->root_path), false);
 	last.connection_bound = true;
-	gate->awaits_stats = client_submit(fs->client, &last, on_stats, gate, NULL) == 0;
+	gate->awaits_stats = fetch_submit(fs, &last, on_stats, gate, NULL) == 0;
 }
 
 /* A stale node gives up a connection without a quorum only if a read waits for it. */
@@ -195,7 +190,7 @@ static void follow_with_read(struct fs *fs)
 	struct zk_request read;
 
 	zk_request_exists(&read, bytes_of_text(fs->root_path), false);
-	(void)client_submit(fs->client, &read, NULL, NULL, NULL); /* or the sync has failed too */
+	(void)fetch_submit(fs, &read, NULL, NULL, NULL); /* or the sync has failed too */
 }
 
 static void ask(struct gate *gate)
@@ -208,7 +203,7 @@ static void ask(struct gate *gate)
 	gate->has_declined = fs->fresh.is_declining && fs->fresh.is_listening;
 	zk_read_lease_ask(&fs->fresh.lease, fresh_now_ms());
 	zk_request_sync(&sync, bytes_of_text(gate->has_declined ? "/" : ZK_READ_LEASE_PATH));
-	error = client_submit(fs->client, &sync, on_synced, gate, NULL);
+	error = fetch_submit(fs, &sync, on_synced, gate, NULL);
 	if (error) {
 		fail(gate, -error);
 		return;
@@ -226,7 +221,7 @@ static void on_turn(struct loop_hook *hook)
 
 	if (list_is_empty(&gate->waiters))
 		return;
-	if (gate->fs->is_stale)
+	if (gate->fs->outage.is_stale)
 		release_all(gate, 0);
 	else if (!is_asking(gate))
 		ask(gate);
@@ -241,7 +236,7 @@ static bool is_open(struct gate *gate, enum gate_need need)
 {
 	struct fs *fs = gate->fs;
 
-	if (fs->options->nocto || fs->is_stale)
+	if (fs->options->nocto || fs->outage.is_stale)
 		return true;
 	if (fresh_left_ms(fs) == 0 || (is_unsupported(fs) && need > GATE_ATTRS))
 		return need == GATE_NOTHING;
@@ -254,7 +249,7 @@ static msec_t patience_ms(const struct fs *fs)
 {
 	const struct zk_read_lease *lease = &fs->fresh.lease;
 
-	return PATIENCE_MS - (lease->is_asking ? fresh_now_ms() - lease->asked_ms : 0);
+	return SILENT_SERVER_MS - (lease->is_asking ? fresh_now_ms() - lease->asked_ms : 0);
 }
 
 static struct waiter *enqueue(const struct gated *call, enum gate_need need)
@@ -279,14 +274,14 @@ static struct waiter *enqueue(const struct gated *call, enum gate_need need)
 	request->fs->fresh.wait_count++;
 	/* Its attributes have ended with the lease, and need no invalidation (fs/core/inval.h). */
 	if (fresh_left_ms(request->fs) == 0 && !fresh_kernel_may_have_names(request->fs))
-		list_remove(&call->node->cached_link);
+		inval_note_expired(call->node);
 	return waiter;
 }
 
 /* No other client can change what the node shows. */
 static bool is_local(const struct node *node)
 {
-	return !node_has_znode(node) || !node->attached || node_is_unborn(node);
+	return !node_has_znode(node) || !node->attached || node->open.is_unborn;
 }
 
 void gate_pass(struct gated *call, enum gate_need need)
@@ -309,7 +304,7 @@ void gate_pass_lookup(struct gated *call)
 	}
 	if (call->node->attached && place_parse(fs, call->node, call->name, &place) != 0)
 		place = (struct place){.kind = PLACE_ZNODE};
-	if (!place.path || !znode_peek_shown(fs, bytes_of_text(place.path)))
+	if (!place.path || !znode_peek_shown(fs_cache(fs), bytes_of_text(place.path)))
 		need = GATE_NAMES;
 	free(place.path);
 	if (call->node->kind == NODE_ZKFS || place.kind == PLACE_ZKFS || is_open(fs->gate, need))
@@ -325,7 +320,7 @@ void gate_pass_root(struct gated *call)
 
 	if (is_open(fs->gate, GATE_ATTRS)) {
 		call->then(call);
-	} else if (!fs->session_live || fs->is_cut_off || left_ms <= 0) {
+	} else if (!fs->session.is_live || fs->outage.is_cut_off || left_ms <= 0) {
 		request_reply_attr(call->request, call->node);
 	} else {
 		enqueue(call, GATE_ATTRS)->is_root = true;

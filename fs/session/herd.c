@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "fs/base/name.h"
-#include "fs/core/inval.h"
 #include "fs/events/change.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
@@ -32,10 +31,10 @@ static void on_due(uv_timer_t *timer)
 	struct delayed *delayed = timer->data;
 	struct fs *fs = delayed->herd->fs;
 	struct bytes path = bytes_of_text(delayed->path);
-	const struct znode *znode = znode_peek(fs, path);
+	const struct znode *znode = znode_peek(fs_cache(fs), path);
 
 	/* An access may have listed the file meanwhile. */
-	if (!znode || !(znode->armed & ZNODE_CHILD_WATCH))
+	if (!znode || !(znode->asking.armed & ZNODE_CHILD_WATCH))
 		change_event(fs, ZK_EVENT_NODE_CHILDREN_CHANGED, path, -1);
 	delayed_free(delayed);
 }
@@ -74,17 +73,16 @@ bool herd_delays(struct herd *herd, enum zk_event_type type, struct bytes path)
 	struct node *node;
 	uint64_t waiter_count;
 
-	if (type != ZK_EVENT_NODE_CHILDREN_CHANGED || !fs->znodes.one_shot || bytes_is_null(path))
+	if (type != ZK_EVENT_NODE_CHILDREN_CHANGED || !fs->cache->one_shot || bytes_is_null(path))
 		return false;
-	node = node_of_path_live(fs, path);
-	waiter_count = node && node_is_dir(node) ? 0 : count_waiters(znode_peek(fs, path));
+	node = node_of_path_live(fs->nodes, path);
+	waiter_count =
+		node && node_is_dir(node) ? 0 : count_waiters(znode_peek(fs_cache(fs), path));
 	if (waiter_count == 0)
 		return false;
-	znode_disarm(fs, path, ZNODE_CHILD_WATCH);
+	znode_disarm(fs_cache(fs), path, ZNODE_CHILD_WATCH);
 	if (node)
-		inval_inode(fs, node->nodeid);
-	if (node && !list_is_linked(&node->retype_link))
-		list_append(&fs->nodes.changed, &node->retype_link);
+		change_outdate_node(fs, node);
 	delay(herd, path, waiter_count * HERD_DELAY_PER_WAITER_MS);
 	return true;
 }

@@ -14,7 +14,6 @@
  * mounts then send about one list in that time. Only the inotify events of a chmod or of a real
  * child are late; any access to the file, and a sync, finds those changes at once.
  */
-enum { HERD_DELAY_PER_WAITER_MS = 1000 };
 
 struct herd;
 

@@ -2,6 +2,7 @@
 
 #include "fs/base/reply.h"
 #include "fs/events/change.h"
+#include "fs/events/compare.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 
@@ -81,7 +82,7 @@ static void on_scout_event(const struct zk_client_event *event, void *data)
 static void begin_moving(struct home *home)
 {
 	/* An interrupted comparison would repeat its events. */
-	if (change_is_comparing(home->fs)) {
+	if (!compare_is_complete(home->fs->events.compare)) {
 		end_try(home);
 		return;
 	}
@@ -91,7 +92,7 @@ static void begin_moving(struct home *home)
 	home->pause_ms = home->pause_ms < PAUSE_MAX_MS / 2 ? home->pause_ms * 2 : PAUSE_MAX_MS;
 	client_move_home(home->fs->client);
 	/* Servers do report what one-shot watches have missed. */
-	if (!home->fs->znodes.watched)
+	if (!home->fs->cache->watched)
 		end_try(home);
 }
 
@@ -124,7 +125,7 @@ static void begin_scouting(struct home *home)
 	home->state = SCOUTING;
 	home->scout = client_new_at(fs->client, 0, &home->options, &callbacks);
 	buf_init(&home->events, EVENTS_SIZE_MAX);
-	if (fs->znodes.one_shot)
+	if (fs->cache->one_shot)
 		zk_request_sync(&request, bytes_of_text(fs->root_path));
 	else
 		zk_request_add_watch(&request, bytes_of_text(fs->root_path),
@@ -183,7 +184,7 @@ static void on_timer(uv_timer_t *timer)
 	}
 	client_free(home->scout);
 	home->scout = NULL;
-	if (fs->session_live && !fs->closing && client_server_index(fs->client) != 0)
+	if (fs->session.is_live && !fs->ending.closing && client_server_index(fs->client) != 0)
 		begin_scouting(home);
 }
 

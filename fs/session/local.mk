@@ -1,5 +1,6 @@
 fs_libfs_a_SOURCES += \
 	%D%/chroot.c %D%/chroot.h \
+	%D%/drain.c %D%/drain.h \
 	%D%/ending.c %D%/ending.h \
 	%D%/failover.c %D%/failover.h \
 	%D%/gate.c %D%/gate.h \

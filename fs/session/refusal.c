@@ -44,11 +44,11 @@ static void note_refusal(struct refusal *refusal)
 {
 	const struct zk_server *server = asked_server(refusal);
 
-	refusal->text =
-		mem_printf("%s closes each connection to port %u at once: it may have "
-			   "reached maxClientCnxns for this address or maxCnxns, or be a "
-			   "proxy without a server, or that port may %s TLS",
-			   server->host, server->port, refusal->fs->word_tls ? "not use" : "need");
+	refusal->text = mem_printf("%s closes each connection to port %u at once: it may have "
+				   "reached maxClientCnxns for this address or maxCnxns, or be a "
+				   "proxy without a server, or that port may %s TLS",
+				   server->host, server->port,
+				   refusal->fs->session.word_tls ? "not use" : "need");
 	if (refusal->fs->fuse)
 		log_warn("session", "%s", refusal->text);
 }
@@ -80,7 +80,7 @@ static void on_timer(uv_timer_t *timer)
 	const struct word_request request = {.host = asked_server(refusal)->host,
 					     .port = asked_server(refusal)->port,
 					     .word = "srvr",
-					     .tls = refusal->fs->word_tls,
+					     .tls = refusal->fs->session.word_tls,
 					     .timeout_ms = SRVR_TIMEOUT_MS};
 
 	buf_reset(&refusal->answer);
@@ -101,7 +101,7 @@ static void stop(struct refusal *refusal)
 void refusal_connection_changed(struct refusal *refusal)
 {
 	stop(refusal);
-	if (!refusal->fs->session_live)
+	if (!refusal->fs->session.is_live)
 		ask_in(refusal, PAUSE_MIN_MS);
 }
 

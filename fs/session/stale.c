@@ -6,7 +6,9 @@
 #include <time.h>
 
 #include "fs/events/change.h"
+#include "fs/events/compare.h"
 #include "fs/past/latest_ask.h"
+#include "fs/session/drain.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/word.h"
@@ -42,6 +44,7 @@ struct stale {
 	unsigned older_count;
 	bool has_news;     /* the standby has shown changes that have raised no events yet */
 	bool has_compared; /* on this connection of the standby */
+	enum zk_client_state standby_state; /* for stale_take_standby_state */
 	struct poll polls[ZK_SERVERS_MAX];
 };
 
@@ -63,9 +66,9 @@ static void set_cut_off(struct stale *stale, bool is_cut_off)
 {
 	struct fs *fs = stale->fs;
 
-	if (fs->options->source_kind != FS_SOURCE_CONFIG || fs->is_cut_off == is_cut_off)
+	if (fs->options->source_kind != FS_SOURCE_CONFIG || fs->outage.is_cut_off == is_cut_off)
 		return;
-	fs->is_cut_off = is_cut_off;
+	fs->outage.is_cut_off = is_cut_off;
 	latest_source_switch(fs->past->latest);
 }
 
@@ -111,7 +114,7 @@ static void poll_servers(struct stale *stale)
 			.host = servers->servers[i].host,
 			.port = servers->servers[i].port,
 			.word = "srvr",
-			.tls = fs->word_tls,
+			.tls = fs->session.word_tls,
 			.timeout_ms = STALE_GRACE_MS,
 		};
 
@@ -152,7 +155,8 @@ static void begin_quiet(struct stale *stale, msec_t quiet_ms)
 
 static bool awaits_reply(const struct stale *stale)
 {
-	return stale->fs->session_live && zk_client_pending(client_session(stale->fs->client)) > 0;
+	return stale->fs->session.is_live &&
+	       zk_client_pending(client_session(stale->fs->client)) > 0;
 }
 
 static void check_connection(struct stale *stale, msec_t now_ms)
@@ -190,19 +194,30 @@ static void on_standby_state(enum zk_client_state state, bool new_session, void 
 	const char *server = client_server(client_standby(stale->fs->client));
 	struct zk_request request;
 
-	stale->fs->standby_live = state == ZK_CLIENT_CONNECTED;
-	if (stale->fs->standby_live) {
+	stale->fs->outage.standby_live = state == ZK_CLIENT_CONNECTED;
+	if (stale->fs->outage.standby_live) {
 		stale->has_compared = false;
 		log_info("stale", "reads are served by %s", server);
 		/* The reply has the server's zxid; if this fails, so has the next one. */
 		zk_request_exists(&request, bytes_of_text("/"), false);
-		(void)client_submit(stale->fs->client, &request, NULL, NULL, NULL);
+		(void)fetch_submit(stale->fs, &request, NULL, NULL, NULL);
 	} else {
 		log_warn("stale", "%s %s", server,
 			 state == ZK_CLIENT_AUTH_FAILED ? "refuses the login"
 							: "has stopped serving reads");
 	}
-	stale->source.on_state(stale->source.data, state);
+	if (state == ZK_CLIENT_CONNECTED || state == ZK_CLIENT_AUTH_FAILED)
+		stale->standby_state = state;
+	loop_again(stale->fs->loop);
+}
+
+enum zk_client_state stale_take_standby_state(struct stale *stale)
+{
+	enum zk_client_state state = stale ? stale->standby_state : ZK_CLIENT_DISCONNECTED;
+
+	if (stale)
+		stale->standby_state = ZK_CLIENT_DISCONNECTED;
+	return state;
 }
 
 static void ignore_event(const struct zk_client_event *event, void *data)
@@ -220,12 +235,19 @@ static void on_standby_advance(void *data)
 	if (zxid <= before)
 		return;
 	stale->zxid = zxid;
-	znode_suspend(fs);
+	znode_suspend(fs_cache(fs));
 	if (before == 0)
-		change_begins_at(fs, zxid);
+		compare_from(fs->events.compare, zxid);
 	else
 		stale->has_news = true;
 	compare_once(stale);
+}
+
+static void after_callback(void *data)
+{
+	const struct stale *stale = data;
+
+	(void)drain(stale->fs);
 }
 
 static void begin_reading(struct stale *stale)
@@ -235,12 +257,13 @@ static void begin_reading(struct stale *stale)
 		.on_state = on_standby_state,
 		.on_event = ignore_event,
 		.on_advance = on_standby_advance,
+		.after_each = after_callback,
 		.data = stale,
 	};
 
 	log_info("stale", "the session has no server: reads may be out of date");
 	stale->state = READING;
-	fs->is_stale = true;
+	fs->outage.is_stale = true;
 	client_note_zxid(fs->client, stale->event_zxid);
 	client_begin_standby(fs->client, stale->source.servers, &stale->source.options, &callbacks);
 }
@@ -251,7 +274,7 @@ static void begin_refusing(struct stale *stale)
 
 	log_warn("stale", "no quorum is reachable: reads may be out of date, and writes fail");
 	stale->state = REFUSING;
-	fs->lacks_quorum = true;
+	fs->outage.lacks_quorum = true;
 	/* A mount that has never known anything waits as it would without the option. */
 	client_stop_waiting(fs->client, stale->zxid != 0 ? grace_ms(fs->options) : 0);
 	compare_once(stale);
@@ -260,8 +283,10 @@ static void begin_refusing(struct stale *stale)
 static void stop_serving(struct stale *stale, enum state next)
 {
 	stale->state = next;
+	stale->standby_state = ZK_CLIENT_DISCONNECTED;
 	stale->has_news = false;
-	stale->fs->is_stale = stale->fs->lacks_quorum = stale->fs->standby_live = false;
+	stale->fs->outage.is_stale = stale->fs->outage.lacks_quorum =
+		stale->fs->outage.standby_live = false;
 	client_end_standby(stale->fs->client);
 }
 
@@ -323,7 +348,7 @@ static void on_timer(uv_timer_t *timer)
 		begin_refusing(stale);
 	if ((stale->state == WAITING || stale->state == READING) && now_ms >= stale->poll_ms)
 		poll_servers(stale);
-	if (stale->fs->is_stale && now_ms >= limit_ms(stale)) {
+	if (stale->fs->outage.is_stale && now_ms >= limit_ms(stale)) {
 		log_warn("stale",
 			 "the limit of option 'stale' is reached: reads need a quorum again");
 		stop_serving(stale, EXPIRED);
@@ -389,8 +414,8 @@ static void note_loss(struct stale *stale, const struct zk_client *session)
 static void forget_history(struct stale *stale)
 {
 	stale->zxid = stale->event_zxid = 0;
-	znode_suspend(stale->fs);
-	if (stale->fs->is_stale)
+	znode_suspend(fs_cache(stale->fs));
+	if (stale->fs->outage.is_stale)
 		begin_waiting(stale);
 }
 
@@ -425,7 +450,7 @@ void stale_note_recall(struct stale *stale)
 	if (!stale)
 		return;
 	if (has_option(stale))
-		znode_suspend(stale->fs);
+		znode_suspend(fs_cache(stale->fs));
 	begin_waiting(stale);
 	set_cut_off(stale, false);
 	set_timer(stale);
@@ -447,12 +472,12 @@ void stale_print_status(const struct stale *stale, struct buf *buf)
 	(void)strftime(since, sizeof(since), "%Y-%m-%dT%H:%M:%SZ",
 		       gmtime_r(&stale->lost_time, &day));
 	buf_printf(buf, "stale_since %s\n", since);
-	if (stale->fs->standby_live)
+	if (stale->fs->outage.standby_live)
 		buf_printf(buf, "stale_source %s\n", client_server(standby));
 	else
 		buf_printf(buf, "stale_source %s\n", standby && stale->zxid ? "cache" : "none");
 	buf_printf(buf, "stale_zxid 0x%" PRIx64 "\n", (uint64_t)stale->zxid);
-	buf_printf(buf, "stale_changes %s\n", stale->fs->lacks_quorum ? "fail" : "wait");
+	buf_printf(buf, "stale_changes %s\n", stale->fs->outage.lacks_quorum ? "fail" : "wait");
 }
 
 /* ---- life ---- */

@@ -54,6 +54,11 @@ static inline void loop_free_data(uv_handle_t *handle)
 	free(handle->data);
 }
 
+/* For a timer that only ends the wait, so that the hooks run. */
+static inline void loop_wake(uv_timer_t *timer)
+{
+}
+
 /* Embedded in its owner, which it must not outlive. */
 struct loop_hook {
 	struct list link;

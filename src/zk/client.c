@@ -134,13 +134,20 @@ static bool is_legal_move(enum zk_client_state from, enum zk_client_state to)
 	return false;
 }
 
+void zk_client_end_callback(struct zk_client *client)
+{
+	if (client->callback_depth == 1 && client->callbacks.after_each)
+		client->callbacks.after_each(client->callbacks.data);
+	client->callback_depth--;
+}
+
 void zk_client_set_state(struct zk_client *client, enum zk_client_state state, bool new_session)
 {
 	ASSERT(is_legal_move(client->state, state));
 	client->state = state;
 	client->callback_depth++;
 	client->callbacks.on_state(state, new_session, client->callbacks.data);
-	client->callback_depth--;
+	zk_client_end_callback(client);
 }
 
 void zk_client_notify(struct zk_client *client, void (*callback)(void *data))
@@ -149,7 +156,7 @@ void zk_client_notify(struct zk_client *client, void (*callback)(void *data))
 		return;
 	client->callback_depth++;
 	callback(client->callbacks.data);
-	client->callback_depth--;
+	zk_client_end_callback(client);
 }
 
 const char *zk_client_state_name(enum zk_client_state state)
@@ -231,7 +238,7 @@ static void tell(struct zk_client *client, struct call *call, const struct zk_re
 		return;
 	client->callback_depth++;
 	call->on_reply(reply, call->data);
-	client->callback_depth--;
+	zk_client_end_callback(client);
 }
 
 void zk_client_end_call(struct zk_client *client, struct call *call, struct zk_reply *reply)

@@ -172,6 +172,8 @@ struct zk_client_callbacks {
 	void (*on_watching)(void *data);
 	/* A note for the holder of a read lease has come. It may be NULL. */
 	void (*on_lease_note)(const struct zk_lease_note *note, void *data);
+	/* It runs after each of these and each reply's callback, by their rules. It may be NULL. */
+	void (*after_each)(void *data);
 };
 
 struct zk_client *zk_client_new(const struct zk_client_options *options,

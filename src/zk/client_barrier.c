@@ -78,7 +78,7 @@ int zk_client_receive_note(struct zk_client *client, const struct zk_reply_heade
 	} else if (client->callbacks.on_lease_note) {
 		client->callback_depth++;
 		client->callbacks.on_lease_note(&note, client->callbacks.data);
-		client->callback_depth--;
+		zk_client_end_callback(client);
 	}
 	return 0;
 }

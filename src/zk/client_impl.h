@@ -274,6 +274,8 @@ struct zk_client {
 /* ---- client.c ---- */
 
 void zk_client_set_state(struct zk_client *client, enum zk_client_state state, bool new_session);
+/* A callback has returned, for which callback_depth was raised. */
+void zk_client_end_callback(struct zk_client *client);
 /* Run one of the optional callbacks. */
 void zk_client_notify(struct zk_client *client, void (*callback)(void *data));
 

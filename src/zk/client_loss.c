@@ -191,7 +191,7 @@ static void tell_late(struct zk_client *client)
 		call->late = true;
 		client->callback_depth++;
 		call->on_reply(&reply, call->data);
-		client->callback_depth--;
+		zk_client_end_callback(client);
 	}
 }
 

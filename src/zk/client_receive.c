@@ -50,7 +50,7 @@ static int receive_event(struct zk_client *client, const struct zk_reply_header 
 		.type = record.type, .path = record.path, .zxid = header->zxid};
 	client->callback_depth++;
 	client->callbacks.on_event(&event, client->callbacks.data);
-	client->callback_depth--;
+	zk_client_end_callback(client);
 	return 0;
 }
 
@@ -85,7 +85,7 @@ static void drop_persistent_watches(struct zk_client *client, enum zk_watch_tabl
 		zk_watches_remove(&client->watches, table, path);
 		client->callback_depth++;
 		client->callbacks.on_event(&event, client->callbacks.data);
-		client->callback_depth--;
+		zk_client_end_callback(client);
 		free(copy);
 	}
 }

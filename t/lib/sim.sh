@@ -7,6 +7,11 @@ test_forbid_second_try "a simulator has no real deadlines"
 test -z "${TEST_LONG-}" || : "${TEST_SEED:=$(od -A n -N 4 -t u4 /dev/urandom | tr -d ' ')}"
 test -z "${TEST_SEED-}" || echo "# the first seed is TEST_SEED=$TEST_SEED"
 
+prereq_MOUNTSIM () {
+	! grep -qs "^HAVE_MOUNTSIM_TRUE=.#" "$builddir/config.log" ||
+	{ echo "built without the mount, makecontext(3) or objcopy"; return 1; }
+}
+
 # holds SEEDS [OPTION...]: everything that has to hold does, in so many seeds; else the replay command
 # is shown.
 holds () {

@@ -47,3 +47,10 @@ mutant:
 	$(COMPILE) -w -fno-lto -c -o '$(MUTANT).o' '$(MUTANT).c'
 	$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(common_ldflags) $(NO_LTO_LDFLAGS) $(LDFLAGS) \
 		-o '$(MUTANT)' '$(MUTANT).o' $(zkfs_OBJECTS) $(zkfs_LDADD) $(LIBS)
+
+# The same for t/sim/mountsim.
+.PHONY: mutant-mountsim
+mutant-mountsim:
+	$(COMPILE) -w -fno-lto -c -o '$(MUTANT).o' '$(MUTANT).c'
+	$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(t_sim_mountsim_LDFLAGS) $(LDFLAGS) \
+		-o '$(MUTANT)' '$(MUTANT).o' $(t_sim_mountsim_OBJECTS) $(t_sim_mountsim_LDADD) $(LIBS)

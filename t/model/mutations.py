@@ -1,4 +1,7 @@
-"""Deliberate bugs in fs/. mutate.py builds a mount with each, and the seed must then fail."""
+"""Deliberate bugs in fs/. mutate.py builds a mount with each, and the seed must then fail.
+
+The seeds of MUTATIONS are those of generate.py, and the seeds of SIMULATED those of t/sim/mountsim.
+"""
 from typing import NamedTuple
 
 
@@ -11,11 +14,11 @@ class Mutation(NamedTuple):
 
 MUTATIONS = {
     "cache-keeps-old-value": Mutation(
-        1, "fs/cache/znode.c", "znode->value->mzxid == stat->mzxid", "true"),
+        1, "fs/cache/facts.c", "znode->value->mzxid == stat->mzxid", "true"),
     "cache-keeps-old-acl": Mutation(
-        1, "fs/cache/znode.c", "znode_acl_check(znode);", ""),
+        1, "fs/cache/facts.c", "acl_check(znode);", ""),
     "listing-denies-its-names": Mutation(
-        1, "fs/cache/listing.c", "!listing || has(listing, path) ||", "!listing ||"),
+        1, "fs/cache/listing.c", "!listing || name_set_has(listing, path) ||", "!listing ||"),
     "setgid-is-not-inherited": Mutation(
         6, "fs/modes/birth.c", "passes_group_on ? of_dir.gid : caller->group", "caller->group"),
 
@@ -26,20 +29,20 @@ MUTATIONS = {
     "no-event-for-chmod": Mutation(
         2, "fs/events/change_raise.c", "inject_attrs(fs, dir, path);", ";"),
     "no-events-after-outage": Mutation(
-        4, "fs/events/change.c", "compare_begin(fs->change->compare, true);", ""),
+        4, "fs/events/change.c", "compare_begin(fs->events.compare, true);", ""),
     "no-event-for-missed-name": Mutation(
         4, "fs/events/compare.c", "changed->kind == ZK_CHANGED_CHILDREN", "true"),
     "refusal-is-taken-for-no-change": Mutation(
         4, "fs/events/compare.c", "begin_walk(compare);\n\t\treturn;", ""),
     "proof-keeps-changed-acl": Mutation(
-        4, "fs/cache/znode_proof.c", "znode_outdate(fs, &changed);", ";"),
+        4, "fs/cache/proof.c", "znode_outdate(cache, &changed);", ";"),
 
     "commit-does-not-compare": Mutation(
-        1, "fs/file/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),
+        1, "fs/handle/content.c", "compares ? COMMIT_COMPARE : COMMIT_OVER", "COMMIT_OVER"),
     "append-ignores-rivals": Mutation(
         1, "fs/file/commit_send.c", "newest->value, newest->value->version", "newest->value, -1"),
     "descriptor-keeps-old-version": Mutation(
-        1, "fs/file/content.c", "(offset == 0 && content->first_read_done)", "false"),
+        1, "fs/handle/content.c", "(offset == 0 && content->first_read_done)", "false"),
     "descriptor-survives-expiry": Mutation(
         2, "fs/file/outage.c", "handle->lost = true;", "handle->lost = false;"),
     "killed-writer-commits": Mutation(
@@ -47,7 +50,7 @@ MUTATIONS = {
     "nested-close-commits": Mutation(
         13, "fs/file/closer.c", "glance.holds ? KEEPS : 0", "0"),
     "sync-keeps-cache": Mutation(
-        1, "fs/file/sync.c", "znode_check_again(fs);", ""),
+        1, "fs/file/sync.c", "znode_check_again(fs->cache);", ""),
 
     "reader-ignores-writer": Mutation(
         2, "fs/lock/contender.c", "(a->exclusive || b->exclusive)", "b->exclusive"),
@@ -57,7 +60,7 @@ MUTATIONS = {
     "broken-lock-goes-unnoticed": Mutation(
         2, "fs/lock/contenders.c", "contender_take_deletion(holder);", ";"),
     "commit-without-fence": Mutation(
-        2, "fs/request/checks.c", "bytes_of_text(chosen.paths[i]), -1", 'bytes_of_text("/"), -1'),
+        2, "fs/core/checks.c", "bytes_of_text(chosen.paths[i]), -1", 'bytes_of_text("/"), -1'),
 
     "mv-keeps-mode-of-target": Mutation(
         1, "fs/names/rename.c", "!attrs_differences(&source, &target)", "true"),
@@ -75,4 +78,34 @@ MUTATIONS = {
         6, "fs/modes/privacy.c", "result = base;", ""),
     "protected-file-looks-public": Mutation(
         10, "fs/base/attrs.c", "stored->is_protected && !options->has_file_mode", "false"),
+}
+
+SIMULATED = {
+    "restore-goes-unnoticed": Mutation(
+        21, "fs/events/compare.c", "was_restored(compare) || contradicts_node(compare->fs, znode)",
+        "false"),
+    "old-deletion-hides-new-one": Mutation(
+        580, "fs/events/path_ring.c", "slot && slot->zxid >= zxid", "slot"),
+    "forgotten-file-loses-write": Mutation(
+        59, "fs/events/change_one_shot.c", "node->znode->watchers.changed = true;", ";"),
+
+    "lease-is-used-after-its-end": Mutation(
+        12, "fs/session/gate.c", "if (fresh_left_ms(fs) == 0 ||",
+        "if (!fs->fresh.lease.is_held ||"),
+    "change-keeps-kernel-attributes": Mutation(
+        13, "fs/core/inval.c", "&& !inval_cached(fs, node))", "&& false)"),
+    "failed-sync-answers-nobody": Mutation(
+        2, "fs/session/gate.c", "request_reply_error(request, error);", ";"),
+    "kernel-cache-outlasts-lease": Mutation(
+        173, "fs/core/fresh.c", "fs->options->nocto || cache_ms == 0", "true"),
+    "invalidation-overtakes-answer": Mutation(
+        841, "fs/core/inval.c", "node->slot.lookup_count > 0", "false"),
+
+    "fired-watch-stays-armed": Mutation(
+        1, "fs/cache/ask.c", "znode->asking.armed &= ~watches;", ""),
+    "cache-never-shrinks": Mutation(
+        1, "fs/cache/entry.c", "i < SLICE_COUNT", "false"),
+    "forgotten-inode-stays": Mutation(
+        1, "fs/inode/node.c", "node->slot.lookup_count -= lookup_count;",
+        "node->slot.lookup_count -= lookup_count > 0;"),
 }

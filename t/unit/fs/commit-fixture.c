@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "fs/cache/listing.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -23,8 +22,8 @@ static struct jute_reader reader_of(struct bytes bytes)
 	return reader;
 }
 
-int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
-		  void *data, uint64_t *ret_id)
+int fetch_submit(struct fs *fs, struct zk_request *request, zk_client_on_reply *on_reply,
+		 void *data, uint64_t *ret_id)
 {
 	struct submitted *submitted = &world.submitted[world.count];
 	struct jute_reader reader = reader_of(zk_request_body(request));
@@ -54,7 +53,7 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 	if (bytes_size(sent) > 0)
 		memcpy(submitted->data, sent.data, bytes_size(sent));
 	zk_request_release(request);
-	*ret_id = ++world.count;
+	world.count++;
 	return 0;
 }
 
@@ -109,13 +108,23 @@ void rescue_save(struct rescue *rescue, enum rescue_kind kind, const char *path,
 	buf_release(bytes);
 }
 
-void ttl_release(struct map *files)
-{
-	map_release(files);
-}
-
 void client_abandon(struct client *client, uint64_t id)
 {
+}
+
+void reply_log_unknown(const struct zk_reply *reply, const char *path)
+{
+}
+
+/* The cache has no session, so it asks nothing, and nothing in it is fresh. */
+struct cache *fs_cache(const struct fs *fs)
+{
+	return fs->cache;
+}
+
+void root_guard(struct fs *fs, struct bytes path, void (*then)(void *data, int error), void *data)
+{
+	then(data, 0);
 }
 
 void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn then, void *data)
@@ -128,53 +137,11 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn th
 		return;
 	}
 	znode.stat = world.znode_stat;
+	if (znode.stat.num_children > 0)
+		znode.children = (struct jute_strings){1, bytes_of("\0\0\0\1x", 5)};
 	znode.value = value_new(bytes_of_text(world.znode_data), &znode.stat);
 	then(data, ZK_OK, 0, &znode);
 	value_drop(znode.value);
-}
-
-struct znode *znode_peek(const struct fs *fs, struct bytes path)
-{
-	return NULL;
-}
-
-void znode_set(struct fs *fs, struct bytes path, struct value *value, const struct zk_stat *stat)
-{
-}
-
-void znode_created(struct fs *fs, struct bytes path, struct bytes data, const struct zk_stat *stat)
-{
-}
-
-void znode_refresh(struct fs *fs, struct bytes path, unsigned part)
-{
-}
-
-void znode_refresh_acl(struct fs *fs, struct bytes path)
-{
-}
-
-void znode_doubt(struct fs *fs, struct bytes path)
-{
-}
-
-void znode_end_recent(struct fs *fs)
-{
-}
-
-bool znode_is_fresh(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
-bool znode_is_recent(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
-bool znode_is_reported(const struct fs *fs, const struct znode *znode)
-{
-	return false;
 }
 
 msec_t fresh_proof_since_ms(const struct fs *fs, msec_t then_ms)
@@ -186,56 +153,25 @@ void admit_note_stored(struct fs *fs, struct bytes path, size_t size, bool is_ne
 {
 }
 
-void listing_refresh(struct fs *fs, struct bytes path)
-{
-}
-
-void znode_deleted(struct fs *fs, struct bytes path)
-{
-}
-
-void znode_forget(struct fs *fs, struct bytes path, unsigned parts)
-{
-}
-
-bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
-bool znode_is_shown_as_dir(const struct fs *fs, const struct znode *znode)
-{
-	return znode->stat.num_children > 0;
-}
-
 void attr_store(struct fs *of, struct node *node, const struct attr_change *change,
 		void (*then)(void *data, int error), void *data)
 {
 	fail();
 }
 
-void znode_acl_set(struct fs *fs, struct bytes path, const struct zk_acls *acls,
-		   const struct zk_stat *stat)
-{
-}
-
-bool node_shows_link(const struct znode *znode)
-{
-	return false;
-}
-
-void node_hold(struct node *node)
+struct node *node_hold(struct node *node)
 {
 	node->hold_count++;
+	return node;
 }
 
-void node_drop(struct fs *fs, struct node *node)
+void node_drop(struct node_table *nodes, struct node *node)
 {
 	assert_true(node->hold_count > 0);
 	node->hold_count--;
 }
 
-struct node *node_of_path(const struct fs *fs, struct bytes path)
+struct node *node_of_path(struct node_table *nodes, struct bytes path)
 {
 	return NULL;
 }
@@ -245,7 +181,7 @@ bool node_is_dir(const struct node *node)
 	return node->kind == NODE_DIR;
 }
 
-void node_detach(struct fs *fs, struct node *node)
+void node_detach(struct node_table *nodes, struct node *node)
 {
 	node->attached = false;
 }
@@ -275,7 +211,7 @@ void change_own_end_as(struct fs *fs, enum zk_event_type kind, struct bytes path
 	change_own_end(fs, kind, path, true);
 }
 
-void node_move(struct fs *fs, struct node *node, struct bytes path, zxid_t czxid)
+void node_move(struct node_table *nodes, struct node *node, struct bytes path, zxid_t czxid)
 {
 }
 
@@ -295,13 +231,14 @@ int set_up(void **state)
 	assert_int_equal(loop_init(&world.loop), 0);
 	world.options = (struct fs_options){
 		.timeout_ms = 10000, .cache_size = 1 << 30, .acl = "world:anyone:cdrwa"};
-	world.fs =
-		(struct fs){.options = &world.options, .loop = &world.loop, .session_live = true};
+	world.fs = (struct fs){
+		.options = &world.options, .loop = &world.loop, .session.is_live = true};
+	world.fs.cache = cache_new(&world.options, "/");
 	budget_init(&world.fs.budget, &world.options);
 	world.fs.files = files_new(&world.fs);
-	list_init(&world.dir.unborn);
+	list_init(&world.dir.open.unborn);
 	world.dir = (struct node){.kind = NODE_DIR, .path = "/", .attached = true};
-	list_init(&world.dir.unborn);
+	list_init(&world.dir.open.unborn);
 	world.node = (struct node){.kind = NODE_FILE, .path = "/f", .czxid = 5, .attached = true};
 	world.znode_stat = (struct zk_stat){.czxid = 5, .mzxid = 6, .version = 3};
 	return 0;
@@ -310,6 +247,7 @@ int set_up(void **state)
 int tear_down(void **state)
 {
 	files_free(world.fs.files);
+	cache_free(world.fs.cache);
 	loop_turn(&world.loop, false);
 	assert_int_equal(loop_release(&world.loop), 0);
 	assert_int_equal(world.node.hold_count, 0);
@@ -345,13 +283,13 @@ struct handle *created(int flags)
 	struct file *file = handle->file;
 
 	world.node.czxid = 0;
-	file->unborn = true;
+	file->node->open.is_unborn = true;
 	birth_init(&file->birth, &world.fs);
 	handle->origin = HANDLE_CREATES;
 	file->dir = &world.dir;
 	node_hold(&world.dir);
 	file->shown = mem_strdup("f");
-	list_append(&world.dir.unborn, &file->unborn_link);
+	list_append(&world.dir.open.unborn, &file->unborn_link);
 	return handle;
 }
 

@@ -10,7 +10,7 @@
 
 /*
  * Commits of one file, /f, against a server that the test plays. The fixture records each request,
- * and the test answers it. The fixture replaces the client, the cache of znodes, the nodes and the
+ * and the test answers it. The fixture replaces the client, fs/core/fetch.h, the nodes and the
  * kernel.
  */
 
@@ -35,7 +35,7 @@ struct commit_world {
 	struct submitted submitted[SUBMITTED_MAX];
 	size_t count;    /* submitted */
 	size_t answered; /* the first so many of them */
-	int refuse;      /* what client_submit answers */
+	int refuse;      /* what fetch_submit answers */
 	/* The znode as znode_get tells of it. */
 	int32_t znode_code;
 	char znode_data[64];

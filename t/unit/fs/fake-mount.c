@@ -6,14 +6,19 @@
 
 #include "fs/cache/znode.h"
 #include "fs/core/inval.h"
+#include "fs/events/audience.h"
 #include "fs/events/change.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "fs/file/file.h"
+#include "fs/lock/lock.h"
+#include "fs/session/drain.h"
 #include "src/base/mem.h"
 #include "src/zk/client.h"
 #include "t/unit/fs/fake-znodes.h"
 #include "t/unit/lib/cmocka.h"
+
+static struct fs the_fs;
 
 /* ---- what is raised ---- */
 
@@ -29,6 +34,7 @@ static void note(const char *event, const char *path)
 
 void assert_raised(const char *events)
 {
+	(void)drain(&the_fs);
 	assert_string_equal(raised, events);
 	raised[0] = '\0';
 }
@@ -85,17 +91,16 @@ void inject_attrs(struct fs *fs, struct node *dir, struct bytes path)
 {
 }
 
-struct znode *znode_of_hash(const struct fs *fs, uint64_t hash)
-{
-	return NULL;
-}
-
 const char *inject_off_reason(const struct fs *fs)
 {
 	return NULL;
 }
 
 /* ---- the other neighbours ---- */
+
+void audience_tell(struct fs *fs, enum zk_event_type type, struct bytes path, zxid_t zxid)
+{
+}
 
 void inject_own(struct fs *fs, struct bytes path, bool is_there)
 {
@@ -106,17 +111,24 @@ bool inject_creates_predecessor(const struct fs *fs, struct bytes path, zxid_t c
 	return false;
 }
 
+void inject_pump(struct fs *fs)
+{
+}
+
+void lock_end_lost(struct fs *fs, const char *why)
+{
+	fail();
+}
+
 void inject_resume(struct fs *fs)
 {
 }
 
-/* All values are "x", so only a node can make a directory of a znode without children. */
-bool node_shows_dir(const struct fs *fs, const struct znode *znode)
+void inval_inode(struct fs *fs, uint64_t nodeid)
 {
-	return node_of_key(fs, NODE_DIR, bytes_of_text(znode->path), NULL);
 }
 
-void inval_inode(struct fs *fs, uint64_t nodeid)
+void inval_path(struct fs *fs, struct bytes path)
 {
 }
 
@@ -166,7 +178,6 @@ void file_renamed(struct node *node, const struct value *copied, zxid_t zxid)
 /* ---- the mount ---- */
 
 static struct fs_options options = {.acl = "world:anyone:cdrwa"};
-static struct fs the_fs;
 
 static void ignore(void *data, int32_t code, int error, struct znode *znode)
 {
@@ -178,9 +189,9 @@ struct node *fake_mount_hold(struct fs *fs, const char *path, enum node_kind kin
 
 	znode_get(fs, bytes_of_text(path), ZNODE_STAT | ZNODE_CHILDREN, ignore, NULL);
 	fake_znodes_answer_all();
-	node = node_get(fs, kind, bytes_of_text(path), NULL, fake_znodes_stat(path).czxid);
-	node->lookup_count = 1;
-	znode_held(fs, node->znode);
+	node = node_get(fs->nodes, kind, bytes_of_text(path), NULL, fake_znodes_stat(path).czxid);
+	node->slot.lookup_count = 1;
+	znode_held(fs_cache(fs), node->znode);
 	fake_znodes_answer_all();
 	return node;
 }
@@ -190,19 +201,20 @@ struct fs *fake_mount_begin(bool one_shot)
 	struct fs *fs = &the_fs;
 
 	raised[0] = '\0';
-	fake_znodes_init();
+	fake_znodes_init(fs);
 	fake_znodes_create("/d");
 	fake_znodes_create("/d/f");
 	fake_znodes_create("/d/old");
 	memset(fs, 0, sizeof(*fs));
 	fs->options = &options;
 	fs->root_path = "/";
-	fs->session_live = true;
-	znode_cache_init(&fs->znodes);
-	node_table_init(fs);
-	predecessors_init(&fs->predecessors);
-	fs->change = change_new(fs);
-	fs->znodes.watched = !one_shot;
+	fs->session.is_live = true;
+	fs->client = (struct client *)&options; /* opaque */
+	fs->cache = cache_new(&options, fs->root_path);
+	fs->nodes = node_table_new(fs->cache);
+	predecessors_init(&fs->names.predecessors);
+	fs->events.change = change_new(fs);
+	fs->cache->watched = !one_shot;
 	if (one_shot)
 		change_use_one_shot(fs);
 	fake_znodes_answer_all();
@@ -215,9 +227,9 @@ struct fs *fake_mount_begin(bool one_shot)
 void fake_mount_end(struct fs *fs)
 {
 	fake_znodes_answer_all();
-	change_free(fs->change);
-	predecessors_release(&fs->predecessors);
-	node_table_release(fs);
-	znode_cache_release(&fs->znodes);
+	change_free(fs->events.change);
+	predecessors_release(&fs->names.predecessors);
+	node_table_free(fs->nodes);
+	cache_free(fs->cache);
 	fake_znodes_release();
 }

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/request/request.h"
+#include "fs/session/drain.h"
 #include "src/base/buf.h"
 #include "src/base/list.h"
 #include "src/base/mem.h"
@@ -33,6 +33,7 @@ struct asked {
 	void *data;
 };
 
+static struct fs *fs;
 static struct fake_znode znodes[ZNODES_MAX];
 static struct list asked;
 static zxid_t zxid_last;
@@ -137,8 +138,9 @@ struct zk_stat fake_znodes_stat(const char *path)
 	return get(path)->stat;
 }
 
-void fake_znodes_init(void)
+void fake_znodes_init(struct fs *of)
 {
+	fs = of;
 	list_init(&asked);
 	zxid_last = zxid_seen = zxid_lag = 0;
 	in_multi = false;
@@ -148,7 +150,7 @@ void fake_znodes_init(void)
 
 void fake_znodes_release(void)
 {
-	assert_int_equal(fake_znodes_asked(), 0);
+	assert_true(list_is_empty(&asked));
 	for (int i = 0; i < ZNODES_MAX; i++) {
 		free(znodes[i].path);
 		znodes[i].path = NULL;
@@ -161,8 +163,9 @@ size_t fake_znodes_asked(void)
 {
 	size_t count = 0;
 
+	(void)drain(fs);
 	list_for_each (&asked, at)
-		count++;
+		count += list_item(at, struct asked, link)->opcode != ZK_OP_GET_ACL;
 	return count;
 }
 
@@ -194,6 +197,9 @@ static void write_answer(struct buf *buf, int32_t opcode, const struct fake_znod
 		write_children(buf, znode);
 	} else if (opcode == ZK_OP_GET_DATA) {
 		zk_get_data_response_write(buf, &data);
+	} else if (opcode == ZK_OP_GET_ACL) {
+		zk_get_acl_response_write(
+			buf, &(struct zk_get_acl_response){zk_acls_open(), znode->stat});
 	} else {
 		assert_int_equal(opcode, ZK_OP_EXISTS);
 		zk_stat_write(buf, &znode->stat);
@@ -221,12 +227,14 @@ static void write_changed(struct buf *buf)
 	buf_release(&list);
 }
 
-void fake_znodes_answer_oldest(void)
+/* Returns the opcode. */
+static int32_t answer_one(void)
 {
 	struct zk_reply reply = {.outcome = ZK_OUTCOME_REPLIED, .zxid = zxid_last, .sent = true};
 	struct list *at = list_first(&asked);
 	const struct fake_znode *znode;
 	struct asked *question;
+	int32_t opcode;
 	struct buf buf;
 
 	assert_non_null(at);
@@ -242,15 +250,26 @@ void fake_znodes_answer_oldest(void)
 		reply.code = ZK_NONODE;
 	jute_reader_init(&reply.body, buf.data, buf.size, BODY_SIZE_MAX);
 	question->on_reply(&reply, question->data);
+	(void)drain(fs);
+	opcode = question->opcode;
 	buf_release(&buf);
 	free(question->path);
 	free(question);
+	return opcode;
+}
+
+void fake_znodes_answer_oldest(void)
+{
+	(void)drain(fs);
+	while (answer_one() == ZK_OP_GET_ACL)
+		continue;
 }
 
 void fake_znodes_answer_all(void)
 {
-	while (fake_znodes_asked() > 0)
-		fake_znodes_answer_oldest();
+	(void)drain(fs);
+	while (!list_is_empty(&asked))
+		(void)answer_one();
 }
 
 void fake_znodes_time_out_all(void)
@@ -263,12 +282,13 @@ void fake_znodes_time_out_all(void)
 
 		list_remove(at);
 		question->on_reply(&reply, question->data);
+		(void)drain(fs);
 		free(question->path);
 		free(question);
 	}
 }
 
-/* ---- what fs/cache/znode.c needs besides ---- */
+/* ---- what fs/core/fetch.c needs besides ---- */
 
 int client_submit(struct client *client, struct zk_request *request, zk_client_on_reply *on_reply,
 		  void *data, uint64_t *ret_id)
@@ -282,26 +302,11 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 	question->path = bytes_dup(jute_read_ustring(&reader));
 	question->on_reply = on_reply;
 	question->data = data;
-	*ret_id = ++id_last;
+	if (ret_id)
+		*ret_id = ++id_last;
 	list_append(&asked, &question->link);
 	zk_request_release(request);
 	return 0;
-}
-
-/* The ACLs are left out: each is known at once, is open, and has no attributes. */
-void znode_acl_ask(struct fs *of, struct znode *znode)
-{
-}
-
-void znode_acl_check(struct znode *znode)
-{
-	znode->acl.is_known = true;
-	znode->acl.list = zk_acls_open();
-	znode->attrs_czxid = znode->stat.czxid;
-}
-
-void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
-{
 }
 
 void client_abandon(struct client *client, uint64_t id)

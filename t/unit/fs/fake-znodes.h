@@ -6,13 +6,15 @@
 #include "src/base/bytes.h"
 #include "src/zk/record.h"
 
+struct fs;
+
 /*
- * A server's znodes behind what fs/cache/znode.c asks of the client: a question waits
+ * A server's znodes behind what the cache asks of the client: a question waits
  * until the test lets it be answered, and is answered with what is there then.
  * Each change is a txn with the next zxid; no events are sent, that is for the
- * test to do.
+ * test to do. All ACLs are open. The outputs of fs are drained around each reply.
  */
-void fake_znodes_init(void);
+void fake_znodes_init(struct fs *fs);
 void fake_znodes_release(void);
 
 zxid_t fake_znodes_create(const char *path);
@@ -23,7 +25,7 @@ void fake_znodes_begin_multi(void);
 void fake_znodes_end_multi(void);
 struct zk_stat fake_znodes_stat(const char *path);
 
-/* How many questions wait. */
+/* How many questions wait. A getACL counts as a part of the question after it. */
 size_t fake_znodes_asked(void);
 /* All of them are answered, and those that the answers lead to. */
 void fake_znodes_answer_oldest(void);

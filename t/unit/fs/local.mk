@@ -1,7 +1,9 @@
 # Tests of fs.
 unit_tests += \
 	%D%/test-fs-attrs \
+	%D%/test-fs-cache-step \
 	%D%/test-fs-change \
+	%D%/test-fs-change-own \
 	%D%/test-fs-commit \
 	%D%/test-fs-commit-failures \
 	%D%/test-fs-commit-names \
@@ -27,7 +29,9 @@ unit_tests += \
 
 # These tests replace modules of the product with fakes.
 fake_mount = %D%/fake-fresh.c %D%/fake-mount.c %D%/fake-mount.h %D%/fake-znodes.c %D%/fake-znodes.h
-t_unit_fs_test_fs_change_SOURCES = %D%/test-fs-change.c $(fake_mount)
+change_fixture = %D%/change-fixture.c %D%/change-fixture.h $(fake_mount)
+t_unit_fs_test_fs_change_SOURCES = %D%/test-fs-change.c $(change_fixture)
+t_unit_fs_test_fs_change_own_SOURCES = %D%/test-fs-change-own.c $(change_fixture)
 t_unit_fs_test_fs_rename_SOURCES = %D%/test-fs-rename.c $(fake_mount)
 
 commit_fixture = %D%/commit-fixture.c %D%/commit-fixture.h
@@ -38,5 +42,4 @@ t_unit_fs_test_fs_commit_outages_SOURCES = %D%/test-fs-commit-outages.c $(commit
 t_unit_fs_test_fs_commit_random_SOURCES = %D%/test-fs-commit-random.c $(commit_fixture)
 
 t_unit_fs_test_fs_inject_SOURCES = %D%/test-fs-inject.c %D%/fake-fresh.c
-t_unit_fs_test_fs_node_SOURCES = %D%/test-fs-node.c %D%/fake-fresh.c
-t_unit_fs_test_fs_znode_SOURCES = %D%/test-fs-znode.c %D%/fake-fresh.c %D%/znode-fixture.c %D%/znode-fixture.h
+t_unit_fs_test_fs_znode_SOURCES = %D%/test-fs-znode.c %D%/znode-fixture.c %D%/znode-fixture.h

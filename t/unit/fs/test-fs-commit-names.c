@@ -13,12 +13,12 @@ static void a_new_file_appears_with_its_value(void **state)
 	handle_commit(handle, remember, &error);
 	assert_int_equal(world.submitted[0].opcode, ZK_OP_CREATE2);
 	assert_sent(1, "value", 0);
-	assert_true(node_is_unborn(&world.node));
+	assert_true(world.node.open.is_unborn);
 	answer_ok(0);
 	assert_int_equal(error, 0);
-	assert_false(node_is_unborn(&world.node));
+	assert_false(world.node.open.is_unborn);
 	assert_int_equal(world.node.czxid, 5);
-	assert_true(list_is_empty(&world.dir.unborn));
+	assert_true(list_is_empty(&world.dir.open.unborn));
 	handle_release(handle);
 }
 
@@ -64,7 +64,7 @@ static void a_name_that_came_into_being_is_an_existing_file(void **state)
 		handle_commit(handle, remember, &error);
 		answer_code(ZK_NODEEXISTS);
 		assert_sent(2, rows[i].sent, rows[i].version);
-		assert_false(node_is_unborn(&world.node));
+		assert_false(world.node.open.is_unborn);
 		answer_ok(8);
 		assert_int_equal(error, 0);
 		handle_release(handle);
@@ -95,7 +95,7 @@ static void a_birth_that_is_refused_leaves_no_name(void **state)
 	answer_code(ZK_NOAUTH);
 	assert_int_equal(error, EACCES);
 	assert_false(world.node.attached);
-	assert_true(list_is_empty(&world.dir.unborn));
+	assert_true(list_is_empty(&world.dir.open.unborn));
 	handle_release(handle);
 	assert_int_equal(world.count, 1);
 }

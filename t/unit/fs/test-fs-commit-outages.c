@@ -32,14 +32,14 @@ static void waits_on(struct handle *handle)
 
 static void disconnect(void)
 {
-	world.fs.session_live = false;
+	world.fs.session.is_live = false;
 	world.refuse = -ETIMEDOUT;
 	outage_begin(&world.fs);
 }
 
 static void reconnect(void)
 {
-	world.fs.session_live = true;
+	world.fs.session.is_live = true;
 	world.refuse = 0;
 	outage_end(&world.fs);
 }
@@ -361,7 +361,7 @@ static void a_mount_that_ends_does_not_wait(void **state)
 	disconnect();
 	closes(handle);
 	waits_on(handle);
-	world.fs.closing = true;
+	world.fs.ending.closing = true;
 	outage_give_up(&world.fs);
 	expect_saved(handle, ETIMEDOUT, "new");
 }

@@ -72,7 +72,7 @@ static void execute(void)
 	const struct submitted *request = oldest();
 	struct letter_writer *writer;
 
-	if (!is_write(request) || !world.fs.session_live || sim.is_executed)
+	if (!is_write(request) || !world.fs.session.is_live || sim.is_executed)
 		return;
 	sim.is_executed = true;
 	sim.code = ZK_BADVERSION;
@@ -102,7 +102,7 @@ static void reply(void)
 	struct zk_reply reply = {.outcome = ZK_OUTCOME_REPLIED, .sent = true};
 	struct buf buf;
 
-	if (!oldest() || !world.fs.session_live)
+	if (!oldest() || !world.fs.session.is_live)
 		return;
 	execute();
 	buf_init(&buf, 4096);
@@ -132,16 +132,16 @@ static void note_delay(void)
 
 static void disconnect(void)
 {
-	if (!world.fs.session_live)
+	if (!world.fs.session.is_live)
 		return;
 	sim.is_sent = is_write(oldest());
-	world.fs.session_live = false;
+	world.fs.session.is_live = false;
 	outage_begin(&world.fs);
 }
 
 static void time_out(void)
 {
-	if (world.fs.session_live || world.refuse)
+	if (world.fs.session.is_live || world.refuse)
 		return;
 	note_delay();
 	world.refuse = -ETIMEDOUT;
@@ -155,9 +155,9 @@ static void reconnect(void)
 {
 	bool was_sent = sim.is_sent;
 
-	if (world.fs.session_live)
+	if (world.fs.session.is_live)
 		return;
-	world.fs.session_live = true;
+	world.fs.session.is_live = true;
 	world.refuse = 0;
 	outage_end(&world.fs);
 	if (was_sent && !sim.is_executed)
@@ -168,7 +168,7 @@ static void reconnect(void)
 
 static void expire(void)
 {
-	if (world.fs.session_live)
+	if (world.fs.session.is_live)
 		return;
 	note_delay();
 	outage_expire(&world.fs);

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "fs/file/content.h"
+#include "fs/handle/content.h"
 #include "src/base/prng.h"
 
 /*

@@ -1,5 +1,5 @@
 /* Whether a file still has a descriptor, asked again and again about the same processes. */
-#include "fs/file/holder.h"
+#include "fs/handle/holder.h"
 
 #include <fcntl.h>
 #include <sys/mman.h>

@@ -74,6 +74,10 @@ msec_t loop_now_ms(const struct loop *loop)
 	return world.now_ms;
 }
 
+void loop_again(struct loop *loop)
+{
+}
+
 int uv_timer_init(uv_loop_t *loop, uv_timer_t *timer)
 {
 	return 0;
@@ -109,18 +113,10 @@ void uv_close(uv_handle_t *handle, uv_close_cb on_close)
 	on_close(handle);
 }
 
-struct znode *znode_use(struct fs *fs, struct bytes path)
+/* The cache has no session, so nothing in it is fresh. */
+struct cache *fs_cache(const struct fs *fs)
 {
-	return NULL;
-}
-
-void znode_unuse(struct fs *fs, struct znode *znode)
-{
-}
-
-msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
-{
-	return 0;
+	return fs->cache;
 }
 
 void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn then, void *data)
@@ -159,19 +155,9 @@ void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void 
 	free(text);
 }
 
-bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
-bool node_shows_dir(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
 struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 {
-	return node_get(fs, NODE_FILE, bytes_of_text(znode->path), NULL, 1);
+	return node_get(fs->nodes, NODE_FILE, bytes_of_text(znode->path), NULL, 1);
 }
 
 void change_check_type(struct fs *fs, struct node *node)
@@ -188,11 +174,23 @@ bool change_compare_forgotten(struct fs *fs, const struct znode *znode)
 	return false;
 }
 
+void inval_note_cached(struct fs *fs, struct node *node)
+{
+}
+
 void inval_entry(struct fs *fs, uint64_t parent_nodeid, const char *shown)
 {
 }
 
 /* ---- the story's words ---- */
+
+/* As fs/session/drain.h does. */
+static void end_input(void)
+{
+	if (world.fs.handoff.may_inject)
+		inject_pump(&world.fs);
+	world.fs.handoff.may_inject = false;
+}
 
 static void notifier_is_ready(void)
 {
@@ -201,6 +199,7 @@ static void notifier_is_ready(void)
 	world.is_busy = false;
 	world.is_answered = true;
 	world.on_poll(world.poll, 0, UV_READABLE);
+	end_input();
 	assert_false(world.is_answered);
 }
 
@@ -213,6 +212,7 @@ static void advance(msec_t ms)
 
 			world.on_timer = NULL;
 			on_timer(world.timer);
+			end_input();
 		}
 	}
 }
@@ -220,6 +220,7 @@ static void advance(msec_t ms)
 static void create(struct node *dir, const char *path)
 {
 	inject_created(&world.fs, dir, bytes_of_text(path));
+	end_input();
 }
 
 /* The last command of so many. */
@@ -231,7 +232,7 @@ static void performed(unsigned count, const char *last)
 
 static struct node *make(enum node_kind kind, const char *path)
 {
-	struct node *node = node_get(&world.fs, kind, bytes_of_text(path), NULL, 1);
+	struct node *node = node_get(world.fs.nodes, kind, bytes_of_text(path), NULL, 1);
 
 	node_hold(node);
 	return node;
@@ -245,13 +246,13 @@ static int set_up(void **state)
 	world.fs.options = &world.options;
 	world.fs.loop = &world.loop;
 	world.fs.root_path = "/root";
-	world.fs.znodes.unpinned_max = SIZE_MAX;
-	world.fs.session_live = true;
-	list_init(&world.fs.requests);
-	node_table_init(&world.fs);
+	world.fs.session.is_live = true;
+	list_init(&world.fs.requests.all);
+	world.fs.cache = cache_new(world.fs.options, world.fs.root_path);
+	world.fs.nodes = node_table_new(world.fs.cache);
 	world.a = make(NODE_DIR, "/root/a");
 	world.b = make(NODE_DIR, "/root/b");
-	world.fs.inject = inject_new(&world.fs);
+	world.fs.events.inject = inject_new(&world.fs);
 	inject_attach(&world.fs, &world.notifier, "/mnt", NULL, NULL);
 	assert_null(inject_off_reason(&world.fs));
 	notifier_is_ready();
@@ -260,9 +261,10 @@ static int set_up(void **state)
 
 static int tear_down(void **state)
 {
-	world.fs.closing = true;
-	inject_free(world.fs.inject);
-	node_table_release(&world.fs);
+	world.fs.ending.closing = true;
+	inject_free(world.fs.events.inject);
+	node_table_free(world.fs.nodes);
+	cache_free(world.fs.cache);
 	return 0;
 }
 
@@ -271,7 +273,7 @@ static void locked_directory_is_passed_over_for_100_ms_while_events_flow(void **
 	unsigned count = 0;
 	msec_t end_ms = world.now_ms + TURN_PASS_OVER_MS;
 
-	world.a->locked_dir = 1;
+	world.a->locked.dir = 1;
 	create(world.a, "/root/a/held-back");
 	create(world.b, "/root/b/flows");
 	performed(++count, "b/flows");
@@ -292,7 +294,7 @@ static void locked_directory_is_passed_over_for_100_ms_while_events_flow(void **
 
 static void locked_directory_is_served_after_100_ms_if_nothing_else_happens(void **state)
 {
-	world.a->locked_dir = 1;
+	world.a->locked.dir = 1;
 	create(world.a, "/root/a/held-back");
 	advance(TURN_PASS_OVER_MS - 1);
 	assert_int_equal(world.performed, 0);
@@ -302,14 +304,14 @@ static void locked_directory_is_served_after_100_ms_if_nothing_else_happens(void
 
 static void directory_that_is_unlocked_is_served_at_once_and_locked_again_waits_anew(void **state)
 {
-	world.a->locked_dir = 1;
+	world.a->locked.dir = 1;
 	create(world.a, "/root/a/1");
 	create(world.a, "/root/a/2");
 	advance(TURN_PASS_OVER_MS / 2);
-	world.a->locked_dir = 0;
+	world.a->locked.dir = 0;
 	inject_pump(&world.fs);
 	performed(1, "a/1");
-	world.a->locked_dir = 1;
+	world.a->locked.dir = 1;
 	notifier_is_ready();
 	advance(TURN_PASS_OVER_MS - 1);
 	performed(1, "a/1");
@@ -320,16 +322,17 @@ static void directory_that_is_unlocked_is_served_at_once_and_locked_again_waits_
 /* The directory's lock is released by an answer of the server's, which doesn't come. */
 static void locked_directory_is_passed_over_as_long_as_there_is_no_server(void **state)
 {
-	world.fs.session_live = false;
-	world.a->locked_dir = 1;
+	world.fs.session.is_live = false;
+	world.a->locked.dir = 1;
 	create(world.a, "/root/a/held-back");
 	create(world.b, "/root/b/unlocked");
 	performed(1, "b/unlocked");
 	notifier_is_ready();
 	advance(100 * TURN_PASS_OVER_MS);
 	performed(1, "b/unlocked");
-	world.fs.session_live = true;
+	world.fs.session.is_live = true;
 	inject_resume(&world.fs);
+	end_input();
 	performed(2, "a/held-back");
 }
 
@@ -337,8 +340,9 @@ static void locked_inode_holds_back_its_own_change_alone(void **state)
 {
 	struct node *f = make(NODE_FILE, "/root/a/f");
 
-	f->locked_inode = 1;
+	f->locked.inode = 1;
 	inject_modified(&world.fs, f);
+	end_input();
 	create(world.b, "/root/b/flows");
 	performed(1, "b/flows");
 	notifier_is_ready();
@@ -347,14 +351,15 @@ static void locked_inode_holds_back_its_own_change_alone(void **state)
 	advance(1);
 	performed(2, "a/f");
 	notifier_is_ready();
-	node_drop(&world.fs, f);
+	node_drop(world.fs.nodes, f);
 }
 
 static void delete_listed(struct node *dir)
 {
-	dir->lister_count = 1;
-	dir->listed_ms = world.now_ms;
+	dir->names.lister_count = 1;
+	dir->names.listed_ms = world.now_ms;
 	inject_deleted(&world.fs, world.a, bytes_of_text(dir->path), dir, true);
+	end_input();
 }
 
 static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(void **state)
@@ -368,7 +373,7 @@ static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(v
 	notifier_is_ready();
 	advance(TURN_LISTER_MS / 2);
 	performed(1, "b/flows");
-	first->lister_count = 0;
+	first->names.lister_count = 0;
 	inject_pump(&world.fs);
 	performed(2, "a/first");
 	notifier_is_ready();
@@ -379,13 +384,14 @@ static void directory_that_is_being_listed_is_deleted_when_that_ends_or_pauses(v
 	advance(1);
 	performed(3, "a/second");
 	notifier_is_ready();
-	node_drop(&world.fs, first);
-	node_drop(&world.fs, second);
+	node_drop(world.fs.nodes, first);
+	node_drop(world.fs.nodes, second);
 }
 
 static void modify(struct node *dir, const char *path)
 {
 	inject_modified_name(&world.fs, dir, bytes_of_text(path));
+	end_input();
 }
 
 static void changes_of_a_file_that_nobody_looked_up_coalesce_until_one_is_raised(void **state)
@@ -426,6 +432,7 @@ static void change_of_a_file_that_is_gone_is_raised_before_its_end(void **state)
 	create(world.b, "/root/b/busy");
 	modify(world.a, "/root/a/f");
 	inject_deleted(&world.fs, world.a, bytes_of_text("/root/a/f"), NULL, false);
+	end_input();
 	world.is_gone = true;
 	notifier_is_ready();
 	performed(2, "a/f");
@@ -440,16 +447,17 @@ static void one_directory_keeps_its_order_though_its_first_is_held_back(void **s
 {
 	struct node *f = make(NODE_FILE, "/root/a/f");
 
-	f->locked_inode = 1;
+	f->locked.inode = 1;
 	inject_modified(&world.fs, f);
+	end_input();
 	create(world.a, "/root/a/later");
 	assert_int_equal(world.performed, 0);
-	f->locked_inode = 0;
+	f->locked.inode = 0;
 	inject_pump(&world.fs);
 	performed(1, "a/f");
 	notifier_is_ready();
 	performed(2, "a/later");
-	node_drop(&world.fs, f);
+	node_drop(world.fs.nodes, f);
 }
 
 /* ---- bursts ---- */
@@ -472,6 +480,7 @@ static void round_trip(void)
 		world.cached[world.cached_count++] = answered[i];
 		znode_get_shown(&world.fs, bytes_of_text(answered[i].path), answered[i].then,
 				answered[i].data);
+		end_input();
 	}
 }
 
@@ -547,6 +556,7 @@ static void directory_that_waits_for_the_server_delays_another_for_a_short_time(
 	world.is_far = true;
 	create(world.a, "/root/a/unanswered");
 	inject_deleted(&world.fs, world.b, bytes_of_text("/root/b/f"), NULL, false);
+	end_input();
 	advance(TURN_PATIENCE_MS + TURN_POLL_MS);
 	performed(1, "b/f");
 }
@@ -557,6 +567,7 @@ static void directory_is_deleted_after_what_happened_in_it(void **state)
 
 	create_many(inner, 10);
 	inject_deleted(&world.fs, world.a, bytes_of_text(inner->path), inner, true);
+	end_input();
 	advance(TURN_PATIENCE_MS);
 	notifier_does_all();
 	performed(11, "a/inner");
@@ -571,6 +582,7 @@ static void mv_keeps_its_place_in_both_directories(void **state)
 		create_many(busy, 10);
 		inject_moved(&world.fs, world.a, bytes_of_text("/root/a/from"), world.b,
 			     bytes_of_text("/root/b/to"), false);
+		end_input();
 		create_many(i ? world.b : world.a, 1);
 		advance(TURN_PATIENCE_MS);
 		for (int j = 0; j < 10; j++)
@@ -586,8 +598,10 @@ static void mv_from_nowhere_into_a_busy_directory_delays_no_other(void **state)
 	create_many(world.a, 10);
 	inject_moved(&world.fs, NULL, bytes_of_text("/root/c/1"), world.a,
 		     bytes_of_text("/root/a/to"), false);
+	end_input();
 	inject_moved(&world.fs, NULL, bytes_of_text("/root/c/2"), world.b,
 		     bytes_of_text("/root/b/to"), false);
+	end_input();
 	advance(TURN_PATIENCE_MS);
 	notifier_is_ready();
 	notifier_is_ready();

@@ -27,19 +27,22 @@ static void on_line(void *data, const char *line)
 	buf_append(&reader->lines, "\n", 1);
 }
 
-static void on_end(void *data, int error)
+static void on_readable(uv_poll_t *poll, int status, int events)
 {
-	struct reader *reader = data;
+	struct reader *reader = poll->data;
+	ssize_t size = messages_read(reader->messages, on_line);
 
+	if (size > 0 || size == -EAGAIN)
+		return;
 	reader->end_count++;
-	reader->error = error;
+	reader->error = (int)-size;
 }
 
 static void begin_reader(struct reader *reader, int fd)
 {
 	*reader = (struct reader){.fd = fd};
 	buf_init(&reader->lines, 1 << 20);
-	reader->messages = messages_new(&loop, fd, on_line, on_end, reader);
+	reader->messages = messages_new(&loop, fd, on_readable, reader);
 	assert_non_null(reader->messages);
 }
 

@@ -6,7 +6,9 @@
 
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
+#include "fs/handle/view.h"
 #include "fs/inode/node.h"
+#include "fs/request/shown.h"
 #include "src/base/mem.h"
 
 /* ---- what node.c asks of its neighbours ---- */
@@ -15,36 +17,56 @@ static struct znode the_znode;
 static unsigned use_count;
 static size_t pruned_count;
 static msec_t fresh_ms;
-static const struct node *unborn;
 static const struct node *dirty;
 static int32_t dirty_size;
 static const struct viewer somebody = {.thread = 1};
 
-struct znode *znode_use(struct fs *fs, struct bytes path)
+struct znode *znode_use(struct cache *cache, struct bytes path)
 {
 	use_count++;
 	return &the_znode;
 }
 
-void znode_unuse(struct fs *fs, struct znode *znode)
+void znode_unuse(struct cache *cache, struct znode *znode)
 {
 	assert_true(use_count > 0);
 	use_count--;
 }
 
-bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
+bool znode_is_empty_dir(const struct cache *cache, const struct znode *znode)
 {
 	return false;
 }
 
-msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
+bool znode_is_shown_as_dir(const struct cache *cache, const struct znode *znode)
+{
+	return false;
+}
+
+msec_t znode_fresh_ms(const struct cache *cache, const struct znode *znode)
 {
 	return fresh_ms;
 }
 
+msec_t fresh_limit_ms(const struct fs *fs, msec_t cache_ms)
+{
+	return cache_ms;
+}
+
+struct cache *fs_cache(const struct fs *fs)
+{
+	return fs->cache;
+}
+
+void inval_note_cached(struct fs *fs, struct node *node)
+{
+	if (!list_is_linked(&node->cached.link))
+		list_append(&fs->nodes->cached, &node->cached.link);
+}
+
 bool inval_cached(struct fs *fs, struct node *node)
 {
-	list_remove(&node->cached_link);
+	list_remove(&node->cached.link);
 	return true;
 }
 
@@ -53,34 +75,27 @@ void inval_prune(struct fs *fs, const uint64_t *nodeids, size_t count)
 	pruned_count += count;
 }
 
-static bool is_unborn(const struct node *node)
-{
-	return node == unborn;
-}
-
-static void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
+void view_stat(const struct node *node, const struct viewer *viewer, struct zk_stat *stat)
 {
 	if (node == dirty)
 		stat->data_length = dirty_size;
 }
 
-static bool view_differs(const struct node *node, const struct zk_stat *stat)
+bool view_differs(const struct node *node, const struct zk_stat *stat)
 {
 	return node == dirty;
 }
 
 static void set_open(struct node *node, bool is_open)
 {
-	static const struct file_ops ops = {is_unborn, view_stat, view_differs, NULL, NULL};
-
 	node->file = is_open ? (struct file *)&fresh_ms : NULL; /* opaque to node.c */
-	node->file_ops = &ops;
 }
 
 /* ---- */
 
 static struct fs_options options = {.uid = 12, .gid = 34, .file_mode = 0640, .dir_mode = 0750};
 static struct loop loop; /* Only its time is read, which is 0. */
+static struct cache cache = {.options = &options, .root_path = "/root"};
 static struct fs fs;
 
 static int set_up(void **state)
@@ -90,25 +105,25 @@ static int set_up(void **state)
 	use_count = 0;
 	pruned_count = 0;
 	fresh_ms = 0;
-	unborn = NULL;
 	dirty = NULL;
 	fs.loop = &loop;
 	fs.options = &options;
 	fs.root_path = "/root";
-	node_table_init(&fs);
+	fs.cache = &cache;
+	fs.nodes = node_table_new(fs.cache);
 	return 0;
 }
 
 static int tear_down(void **state)
 {
-	node_table_release(&fs);
+	node_table_free(fs.nodes);
 	assert_int_equal(use_count, 0);
 	return 0;
 }
 
 static struct node *get(enum node_kind kind, const char *path, zxid_t czxid)
 {
-	return node_get(&fs, kind, bytes_of_text(path), NULL, czxid);
+	return node_get(fs.nodes, kind, bytes_of_text(path), NULL, czxid);
 }
 
 /* As a reply does that names it. */
@@ -116,24 +131,24 @@ static struct node *look_up(enum node_kind kind, const char *path, zxid_t czxid)
 {
 	struct node *node = get(kind, path, czxid);
 
-	node->lookup_count++;
-	return node_find(&fs, node->nodeid);
+	node->slot.lookup_count++;
+	return node_find(fs.nodes, node->nodeid);
 }
 
 static struct node *at_path(const char *path)
 {
-	return node_of_path(&fs, bytes_of_text(path));
+	return node_of_path(fs.nodes, bytes_of_text(path));
 }
 
 static void root_is_there_and_stays(void **state)
 {
-	struct node *root = node_find(&fs, FUSE_ROOT_ID);
+	struct node *root = node_find(fs.nodes, FUSE_ROOT_ID);
 
 	assert_non_null(root);
 	assert_ptr_equal(at_path("/root"), root);
 	assert_true(node_is_root(root) && node_is_dir(root) && node_is_live(root));
-	node_forget(&fs, root, 1000);
-	assert_ptr_equal(node_find(&fs, FUSE_ROOT_ID), root);
+	node_forget(fs.nodes, root, 1000);
+	assert_ptr_equal(node_find(fs.nodes, FUSE_ROOT_ID), root);
 	/* whatever its znode is */
 	assert_ptr_equal(get(NODE_DIR, "/root", 77), root);
 }
@@ -141,17 +156,17 @@ static void root_is_there_and_stays(void **state)
 static void what_is_gone_has_a_node_beside_what_is_there(void **state)
 {
 	struct node *node = look_up(NODE_FILE, "/root/a", 5);
-	struct node *gone = node_new_detached(&fs, NODE_DIR, bytes_of_text("/root/a"));
+	struct node *gone = node_new_detached(fs.nodes, NODE_DIR, bytes_of_text("/root/a"));
 	uint64_t nodeid = gone->nodeid;
 
 	assert_int_not_equal(nodeid, node->nodeid);
-	assert_ptr_equal(node_find(&fs, nodeid), gone);
+	assert_ptr_equal(node_find(fs.nodes, nodeid), gone);
 	assert_false(gone->attached);
 	assert_true(node->attached);
 	assert_ptr_equal(at_path("/root/a"), node);
 	node_hold(gone);
-	node_drop(&fs, gone);
-	assert_null(node_find(&fs, nodeid));
+	node_drop(fs.nodes, gone);
+	assert_null(node_find(fs.nodes, nodeid));
 	assert_ptr_equal(at_path("/root/a"), node);
 }
 
@@ -162,10 +177,10 @@ static void one_path_is_one_node_until_it_is_forgotten(void **state)
 
 	assert_ptr_equal(look_up(NODE_FILE, "/root/a", 5), node);
 	assert_ptr_equal(at_path("/root/a"), node);
-	node_forget(&fs, node, 1);
-	assert_ptr_equal(node_find(&fs, nodeid), node);
-	node_forget(&fs, node, 1);
-	assert_null(node_find(&fs, nodeid));
+	node_forget(fs.nodes, node, 1);
+	assert_ptr_equal(node_find(fs.nodes, nodeid), node);
+	node_forget(fs.nodes, node, 1);
+	assert_null(node_find(fs.nodes, nodeid));
 	assert_null(at_path("/root/a"));
 	assert_int_not_equal(look_up(NODE_FILE, "/root/a", 5)->nodeid, nodeid);
 }
@@ -175,10 +190,10 @@ static void held_node_outlives_the_kernel(void **state)
 	struct node *node = look_up(NODE_FILE, "/root/a", 5);
 
 	node_hold(node);
-	node_forget(&fs, node, 1);
+	node_forget(fs.nodes, node, 1);
 	assert_ptr_equal(at_path("/root/a"), node);
 	assert_false(node_is_live(node));
-	node_drop(&fs, node);
+	node_drop(fs.nodes, node);
 	assert_null(at_path("/root/a"));
 }
 
@@ -186,7 +201,7 @@ static void node_that_nobody_took_goes(void **state)
 {
 	struct node *node = get(NODE_FILE, "/root/a", 5);
 
-	node_forget(&fs, node, 0);
+	node_forget(fs.nodes, node, 0);
 	assert_null(at_path("/root/a"));
 }
 
@@ -200,8 +215,8 @@ static void other_type_is_another_node(void **state)
 	assert_false(file->attached);
 	assert_ptr_equal(at_path("/root/a"), dir);
 	/* The kernel still holds the old one, and forgets it in its time. */
-	assert_ptr_equal(node_find(&fs, file->nodeid), file);
-	node_forget(&fs, file, 1);
+	assert_ptr_equal(node_find(fs.nodes, file->nodeid), file);
+	node_forget(fs.nodes, file, 1);
 }
 
 static void znode_made_anew_is_another_node(void **state)
@@ -219,11 +234,10 @@ static void file_that_was_unborn_takes_its_czxid_once(void **state)
 	struct node *node = look_up(NODE_FILE, "/root/a", 0);
 	uint64_t ino = node->ino;
 
-	unborn = node;
-	set_open(node, true);
+	node->open.is_unborn = true;
 	assert_ptr_equal(get(NODE_FILE, "/root/a", 5), node);
 	assert_int_equal(node->czxid, 0);
-	set_open(node, false);
+	node->open.is_unborn = false;
 	assert_ptr_equal(get(NODE_FILE, "/root/a", 5), node);
 	assert_int_equal(node->czxid, 5);
 	assert_int_equal(node->ino, ino);
@@ -236,14 +250,14 @@ static void data_and_modes_stand_beside_their_directory(void **state)
 	struct bytes path = bytes_of_text("/root/d");
 	struct node *dir = look_up(NODE_DIR, "/root/d", 5);
 	struct node *data = look_up(NODE_DATA, "/root/d", 0);
-	struct node *mode = node_get(&fs, NODE_MODE, path, &ephemeral, 0);
+	struct node *mode = node_get(fs.nodes, NODE_MODE, path, &ephemeral, 0);
 
-	mode->lookup_count++;
+	mode->slot.lookup_count++;
 	assert_ptr_equal(at_path("/root/d"), dir);
-	assert_ptr_equal(node_of_key(&fs, NODE_DATA, path, NULL), data);
-	assert_ptr_equal(node_of_key(&fs, NODE_MODE, path, &ephemeral), mode);
-	assert_null(node_of_key(&fs, NODE_MODE, path, &sequential));
-	assert_null(node_of_key(&fs, NODE_FILE, path, NULL));
+	assert_ptr_equal(node_of_key(fs.nodes, NODE_DATA, path, NULL), data);
+	assert_ptr_equal(node_of_key(fs.nodes, NODE_MODE, path, &ephemeral), mode);
+	assert_null(node_of_key(fs.nodes, NODE_MODE, path, &sequential));
+	assert_null(node_of_key(fs.nodes, NODE_FILE, path, NULL));
 	assert_true(dir->ino != data->ino && dir->ino != mode->ino && data->ino != mode->ino);
 }
 
@@ -253,7 +267,7 @@ static void moved_node_keeps_its_number(void **state)
 	struct node *target = look_up(NODE_FILE, "/root/to", 6);
 	uint64_t ino = source->ino;
 
-	node_move(&fs, source, bytes_of_text("/root/to"), 6);
+	node_move(fs.nodes, source, bytes_of_text("/root/to"), 6);
 	assert_null(at_path("/root/from"));
 	assert_ptr_equal(at_path("/root/to"), source);
 	assert_int_equal(source->ino, ino);
@@ -300,7 +314,7 @@ static void stat_shows_the_znode(void **state)
 	assert_int_equal(stat.st_mode, S_IFREG | S_ISVTX | 0640);
 
 	/* What is gone shows as it last was. */
-	node_detach(&fs, node);
+	node_detach(fs.nodes, node);
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_nlink, 0);
 	assert_int_equal(stat.st_size, 1025);
@@ -330,17 +344,17 @@ static void mtime_of_a_directory_moves_when_a_name_comes_or_goes(void **state)
 
 	the_znode.known = ZNODE_STAT;
 	the_znode.stat = (struct zk_stat){.czxid = 5, .mtime = 1700000000123, .cversion = 3};
-	the_znode.names_changed_ms = 0;
+	the_znode.local.names_changed_ms = 0;
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mtim.tv_sec, 1700000000);
 	assert_int_equal(stat.st_mtim.tv_nsec, 123003000);
-	the_znode.names_changed_ms = 1700000009001;
+	the_znode.local.names_changed_ms = 1700000009001;
 	the_znode.stat.cversion = 4;
 	node_stat(&fs, node, &somebody, &stat);
 	assert_int_equal(stat.st_mtim.tv_sec, 1700000009);
 	assert_int_equal(stat.st_mtim.tv_nsec, 1004000);
 	assert_int_equal(stat.st_ctim.tv_sec, 1700000009);
-	the_znode.names_changed_ms = 0;
+	the_znode.local.names_changed_ms = 0;
 }
 
 static void uncommitted_size_is_shown_and_not_cached(void **state)
@@ -398,9 +412,9 @@ static void age_all(void)
 
 static void idle_node_is_small_and_shows_the_same_afterwards(void **state)
 {
-	size_t root_size = fs.nodes.size;
+	size_t root_size = fs.nodes->size;
 	struct node *node = look_up(NODE_FILE, "/root/a", 5);
-	size_t full_size = fs.nodes.size - root_size;
+	size_t full_size = fs.nodes->size - root_size;
 	uint64_t nodeid = node->nodeid;
 	struct stat before, after;
 
@@ -408,10 +422,10 @@ static void idle_node_is_small_and_shows_the_same_afterwards(void **state)
 	node->attrs = (struct attrs){.has = ATTRS_MODE, .mode = 0600};
 	node_stat(&fs, node, &somebody, &before);
 	age_all();
-	assert_true(fs.nodes.size - root_size < full_size / 2);
+	assert_true(fs.nodes->size - root_size < full_size / 2);
 	assert_int_equal(use_count, 1); /* the root's */
 
-	node_stat(&fs, node_find(&fs, nodeid), &somebody, &after);
+	node_stat(&fs, node_find(fs.nodes, nodeid), &somebody, &after);
 	assert_memory_equal(&before, &after, sizeof(before));
 	assert_int_equal(at_path("/root/a")->nodeid, nodeid);
 	assert_int_equal(the_znode.attrs.mode, 0600);
@@ -436,13 +450,13 @@ static void forgotten_directory_stays_until_its_last_child_goes(void **state)
 	uint64_t dir_id = look_up(NODE_DIR, "/root/d", 5)->nodeid;
 	uint64_t file_id = look_up(NODE_FILE, "/root/d/f", 6)->nodeid;
 
-	node_forget_id(&fs, dir_id, 1);
+	node_forget_id(fs.nodes, dir_id, 1);
 	age_all();
-	assert_true(node_is_live(node_find(&fs, dir_id)));
+	assert_true(node_is_live(node_find(fs.nodes, dir_id)));
 	age_all();
-	node_forget_id(&fs, file_id, 1);
+	node_forget_id(fs.nodes, file_id, 1);
 	age_all();
-	assert_int_equal(fs.nodes.by_id.count, 1);
+	assert_int_equal(fs.nodes->by_id.count, 1);
 }
 
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fs/file/opener.h"
+#include "fs/host/process.h"
 
 static void *group_of_this_thread(void *data)
 {

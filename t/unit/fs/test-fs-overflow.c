@@ -16,29 +16,9 @@
 
 /* ---- the neighbours: a server with one directory, and a queue of a few events ---- */
 
-static struct znode the_znode;
 static znode_then_fn then;
 static void *then_data;
 static int asked_count;
-
-struct znode *znode_use(struct fs *fs, struct bytes path)
-{
-	return &the_znode;
-}
-
-void znode_unuse(struct fs *fs, struct znode *znode)
-{
-}
-
-bool znode_is_empty_dir(const struct fs *fs, const struct znode *znode)
-{
-	return false;
-}
-
-msec_t znode_fresh_ms(const struct fs *fs, const struct znode *znode)
-{
-	return 0;
-}
 
 void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn on_answer, void *data)
 {
@@ -49,7 +29,9 @@ void znode_get(struct fs *fs, struct bytes path, unsigned want, znode_then_fn on
 	asked_count++;
 }
 
+static struct fs_options options;
 static struct fs fs;
+static struct commands the_commands = {.fs = &fs};
 static struct overflow *overflow;
 static struct node *dir;
 static char raised[1000];
@@ -63,7 +45,8 @@ static char mark_of(enum zk_event_type type)
 	return type == ZK_EVENT_NODE_CREATED ? '+' : '-';
 }
 
-static bool raise_one(void *data, struct node *of, struct bytes path, enum zk_event_type type)
+bool commands_add_difference(struct commands *commands, struct node *of, struct bytes path,
+			     enum zk_event_type type)
 {
 	struct bytes name = zk_path_name(path);
 
@@ -76,7 +59,7 @@ static bool raise_one(void *data, struct node *of, struct bytes path, enum zk_ev
 	return true;
 }
 
-static bool is_drained(void *data, const struct node *of)
+bool commands_are_drained(const struct commands *commands, const struct node *of)
 {
 	return drained;
 }
@@ -114,10 +97,12 @@ static void answer_error(int32_t code, int error)
 static int set_up(void **state)
 {
 	memset(&fs, 0, sizeof(fs));
+	fs.options = &options;
 	fs.root_path = "/root";
-	node_table_init(&fs);
-	dir = node_of_path(&fs, bytes_of_text("/root"));
-	overflow = overflow_new(&fs, raise_one, is_drained, NULL);
+	fs.cache = cache_new(fs.options, fs.root_path);
+	fs.nodes = node_table_new(fs.cache);
+	dir = node_of_path(fs.nodes, bytes_of_text("/root"));
+	overflow = overflow_new(&the_commands);
 	raised[0] = '\0';
 	then = NULL;
 	asked_count = 0;
@@ -129,7 +114,8 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	overflow_free(overflow);
-	node_table_release(&fs);
+	node_table_free(fs.nodes);
+	cache_free(fs.cache);
 	return 0;
 }
 

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "fs/base/times.h"
 #include "fs/inode/predecessor.h"
 #include "src/base/mem.h"
 

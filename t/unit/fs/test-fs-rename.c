@@ -15,6 +15,7 @@
 #include "fs/names/mv_copy.h"
 #include "fs/names/namespace.h"
 #include "fs/names/subtree.h"
+#include "fs/session/drain.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -37,8 +38,9 @@ static struct {
 	void *data;
 } sent;
 
-void request_hold(struct request *held)
+struct request *request_hold(struct request *held)
 {
+	return held;
 }
 
 void request_drop(struct request *dropped)
@@ -101,7 +103,7 @@ void temporary_resume(struct fs *of, const struct node *node)
 void namespace_unlinked(struct fs *of, struct node *node)
 {
 	if (node)
-		node_detach(of, node);
+		node_detach(of->nodes, node);
 }
 
 void inject_follow_dirs(struct fs *of)
@@ -203,15 +205,16 @@ static int tear_down(void **state)
 static void event(enum zk_event_type type, const char *path)
 {
 	change_event(fs, type, bytes_of_text(path), -1);
+	(void)drain(fs);
 }
 
 /* What the server sends of its txn before the reply. */
 static void own_events(const char *from, enum zk_event_type type, const char *to)
 {
 	event(ZK_EVENT_NODE_DELETED, from);
-	if (type != ZK_EVENT_NODE_CREATED || !fs->znodes.one_shot)
+	if (type != ZK_EVENT_NODE_CREATED || !fs->cache->one_shot)
 		event(type, to);
-	if (fs->znodes.one_shot)
+	if (fs->cache->one_shot)
 		event(ZK_EVENT_NODE_CHILDREN_CHANGED, "/d");
 }
 
@@ -220,6 +223,7 @@ static void reply(int32_t opcode, const struct zk_reply *zk_reply)
 	assert_int_equal(sent.opcode, opcode);
 	sent.opcode = 0;
 	sent.then(&request, zk_reply, sent.data);
+	(void)drain(fs);
 }
 
 static void write_result(struct buf *buf, int32_t type)
@@ -243,7 +247,7 @@ static void reply_multi(struct buf *buf, zxid_t zxid)
 /* The reply has come; what is asked from now on isn't answered yet. */
 static void rename_onto(const char *target)
 {
-	struct node *dir = node_of_path(fs, bytes_of_text("/d"));
+	struct node *dir = node_of_path(fs->nodes, bytes_of_text("/d"));
 	char *path = mem_printf("/d/%s", target);
 	struct zk_stat stat;
 	struct buf buf;
@@ -274,7 +278,7 @@ static void write_created(struct buf *buf, const char *path)
 
 static void rename_to_new(void)
 {
-	struct node *dir = node_of_path(fs, bytes_of_text("/d"));
+	struct node *dir = node_of_path(fs->nodes, bytes_of_text("/d"));
 	struct buf buf;
 	zxid_t zxid;
 
@@ -293,7 +297,7 @@ static void rename_to_new(void)
 
 static void what_others_set_right_after_a_rename_onto_a_file_is_raised(void **state)
 {
-	struct node *source = node_of_path(fs, bytes_of_text("/d/f"));
+	struct node *source = node_of_path(fs->nodes, bytes_of_text("/d/f"));
 
 	fake_mount_hold(fs, "/d/old", NODE_FILE);
 	rename_onto("old");
@@ -301,26 +305,26 @@ static void what_others_set_right_after_a_rename_onto_a_file_is_raised(void **st
 	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
 	fake_znodes_answer_all();
 	assert_raised("MODIFY /d/old");
-	assert_ptr_equal(node_of_path(fs, bytes_of_text("/d/old")), source);
+	assert_ptr_equal(node_of_path(fs->nodes, bytes_of_text("/d/old")), source);
 	assert_int_equal(source->czxid, fake_znodes_stat("/d/old").czxid);
 }
 
 static void what_others_set_right_after_a_rename_is_raised(void **state)
 {
-	struct node *source = node_of_path(fs, bytes_of_text("/d/f"));
+	struct node *source = node_of_path(fs->nodes, bytes_of_text("/d/f"));
 
 	rename_to_new();
 	fake_znodes_set("/d/new");
 	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/new");
 	fake_znodes_answer_all();
 	assert_raised("MODIFY /d/new");
-	assert_ptr_equal(node_of_path(fs, bytes_of_text("/d/new")), source);
+	assert_ptr_equal(node_of_path(fs->nodes, bytes_of_text("/d/new")), source);
 	assert_int_equal(source->czxid, fake_znodes_stat("/d/new").czxid);
 }
 
 static void what_others_set_right_after_a_rename_of_a_directory_is_raised(void **state)
 {
-	struct node *source, *dir = node_of_path(fs, bytes_of_text("/d"));
+	struct node *source, *dir = node_of_path(fs->nodes, bytes_of_text("/d"));
 	struct buf buf;
 	zxid_t zxid;
 
@@ -329,7 +333,7 @@ static void what_others_set_right_after_a_rename_of_a_directory_is_raised(void *
 	event(ZK_EVENT_NODE_CHILDREN_CHANGED, "/d");
 	fake_mount_hold(fs, "/d/sub", NODE_DIR);
 	source = fake_mount_hold(fs, "/d/sub/x", NODE_FILE);
-	assert_raised(fs->znodes.one_shot ? "CREATE /d/sub" : "");
+	assert_raised(fs->cache->one_shot ? "CREATE /d/sub" : "");
 	namespace_rename(&request, dir, "sub", dir, "new", 0);
 	fake_znodes_answer_all();
 	fake_znodes_begin_multi();
@@ -350,7 +354,7 @@ static void what_others_set_right_after_a_rename_of_a_directory_is_raised(void *
 	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/new/x");
 	fake_znodes_answer_all();
 	assert_raised("MODIFY /d/new/x");
-	assert_ptr_equal(node_of_path(fs, bytes_of_text("/d/new/x")), source);
+	assert_ptr_equal(node_of_path(fs->nodes, bytes_of_text("/d/new/x")), source);
 	assert_int_equal(source->czxid, zxid);
 }
 

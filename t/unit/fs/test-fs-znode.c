@@ -8,7 +8,6 @@
 #include "fs/cache/listing.h"
 #include "fs/cache/znode.h"
 #include "fs/core/fs.h"
-#include "fs/request/request.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -22,7 +21,7 @@ static void what_is_known_is_asked_once(void **state)
 	ask(&first, "/a", ZNODE_DATA);
 	ask(&second, "/a", ZNODE_DATA);
 	assert_int_equal(asked_count(), 1);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
 	assert_int_equal(first.count, 1);
 	assert_int_equal(second.count, 1);
 	assert_string_equal(second.text, "value");
@@ -36,12 +35,12 @@ static void first_stat_comes_with_the_list_for_that_needs_the_same_right_as_even
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_STAT);
-	reply_children("/a", "x y", 0);
+	reply_with_children("/a", "x y", 0);
 	assert_int_equal(answer.stat.num_children, 2);
 	assert_int_equal(get("/a", ZNODE_CHILDREN).count, 1);
 
 	/* Once that is known, the Stat alone is asked for. */
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT);
 	ask(&answer, "/a", ZNODE_STAT);
 	reply_exists("/a", stat_of(2, 0, 2));
 	assert_int_equal(answer.count, 1);
@@ -52,17 +51,17 @@ static void a_stat_tells_what_of_before_still_holds(void **state)
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("old"), 3, 0);
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
+	reply_with_data("/a", bytes_of_text("old"), 3, 0);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
 	ask(&answer, "/a", ZNODE_STAT);
 	reply_exists("/a", stat_of(3, 3, 0));
 	assert_string_equal(get("/a", ZNODE_DATA).text, "old");
 
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
 	ask(&answer, "/a", ZNODE_STAT);
 	reply_exists("/a", stat_of(4, 3, 0));
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("new"), 4, 0);
+	reply_with_data("/a", bytes_of_text("new"), 4, 0);
 	assert_string_equal(answer.text, "new");
 }
 
@@ -70,13 +69,13 @@ static void without_a_watch_nothing_is_kept(void **state)
 {
 	struct answer answer;
 
-	fs.znodes.watched = false;
+	fs.cache->watched = false;
 	for (int i = 0; i < 2; i++) {
 		ask(&answer, "/a", ZNODE_DATA);
-		reply_data("/a", bytes_of_text("value"), 3, 0);
+		reply_with_data("/a", bytes_of_text("value"), 3, 0);
 		assert_string_equal(answer.text, "value");
 	}
-	assert_int_equal(fs.znodes.by_path.count, 0);
+	assert_int_equal(fs.cache->by_path.count, 0);
 }
 
 static void silence_for_a_third_of_the_timeout_ends_trust(void **state)
@@ -84,20 +83,21 @@ static void silence_for_a_third_of_the_timeout_ends_trust(void **state)
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
 	now_ms = last_heard_ms + 2999;
-	assert_true(znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text("/a"))));
-	assert_int_equal(znode_fresh_ms(&fs, znode_peek(&fs, bytes_of_text("/a"))), 1);
+	assert_true(znode_is_fresh(fs_cache(&fs), znode_peek(fs_cache(&fs), bytes_of_text("/a"))));
+	assert_int_equal(
+		znode_fresh_ms(fs_cache(&fs), znode_peek(fs_cache(&fs), bytes_of_text("/a"))), 1);
 	now_ms = last_heard_ms + 3000;
-	assert_false(znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text("/a"))));
+	assert_false(znode_is_fresh(fs_cache(&fs), znode_peek(fs_cache(&fs), bytes_of_text("/a"))));
 
 	/* Heard, but not asked about for a whole timeout: its ACL may have been closed. */
 	now_ms += 7000;
 	last_heard_ms = now_ms;
-	assert_false(znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text("/a"))));
+	assert_false(znode_is_fresh(fs_cache(&fs), znode_peek(fs_cache(&fs), bytes_of_text("/a"))));
 	ask(&answer, "/a", ZNODE_DATA);
 	reply_error(ZK_OP_GET_DATA, ZK_UNREPORTED_PATH, ZK_NONODE);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
 	assert_int_equal(answer.count, 1);
 }
 
@@ -111,7 +111,7 @@ static void what_is_not_there_is_asked_again(void **state)
 		assert_int_equal(answer.code, ZK_NONODE);
 		assert_int_equal(answer.error, ENOENT);
 	}
-	assert_int_equal(fs.znodes.by_path.count, 0);
+	assert_int_equal(fs.cache->by_path.count, 0);
 }
 
 static void without_read_the_stat_comes_from_exists_and_is_not_kept(void **state)
@@ -135,11 +135,11 @@ static void an_event_between_question_and_use_makes_it_unknown(void **state)
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
 	ask(&answer, "/a", ZNODE_DATA);
 	assert_int_equal(answer.count, 0);
-	reply_data("/a", bytes_of_text("newer"), 4, 0);
+	reply_with_data("/a", bytes_of_text("newer"), 4, 0);
 	assert_string_equal(answer.text, "newer");
 }
 
@@ -155,7 +155,7 @@ static void no_server_ends_the_wait_and_the_read(void **state)
 
 	refusal = -ETIMEDOUT;
 	assert_int_equal(get("/a", ZNODE_DATA).error, ETIMEDOUT);
-	assert_int_equal(fs.znodes.by_path.count, 0);
+	assert_int_equal(fs.cache->by_path.count, 0);
 }
 
 static void a_reply_that_does_not_decode_is_an_error(void **state)
@@ -171,8 +171,10 @@ static void a_reply_that_does_not_decode_is_an_error(void **state)
 /* The mount has created an open znode. */
 static void created(struct bytes path, struct bytes data, const struct zk_stat *stat)
 {
-	znode_created(&fs, path, data, stat);
-	znode_peek(&fs, path)->readable = true; /* as by znode_acl_set */
+	struct zk_acls open = zk_acls_open();
+
+	znode_created(fs_cache(&fs), path, data, stat);
+	znode_acl_set(fs_cache(&fs), path, &open, stat);
 }
 
 static void own_create_is_known_and_its_parent_is_not(void **state)
@@ -181,14 +183,14 @@ static void own_create_is_known_and_its_parent_is_not(void **state)
 	struct answer answer;
 
 	ask(&answer, "/", ZNODE_CHILDREN);
-	reply_children("/", "", 0);
+	reply_with_children("/", "", 0);
 	created(bytes_of_text("/a"), bytes_of_text("mine"), &stat);
 	assert_string_equal(get("/a", ZNODE_DATA | ZNODE_CHILDREN).text, "mine");
 	ask(&answer, "/", ZNODE_CHILDREN);
-	reply_children("/", "a", 0);
+	reply_with_children("/", "a", 0);
 	assert_int_equal(answer.count, 1);
 
-	znode_deleted(&fs, bytes_of_text("/a"));
+	znode_deleted(fs_cache(&fs), bytes_of_text("/a"));
 	ask(&answer, "/a", ZNODE_STAT);
 	reply_error(ZK_OP_GET_CHILDREN2, "/a", ZK_NONODE);
 	assert_int_equal(answer.error, ENOENT);
@@ -201,9 +203,9 @@ static void own_set_is_known(void **state)
 	struct value *value;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("before"), 3, 0);
+	reply_with_data("/a", bytes_of_text("before"), 3, 0);
 	value = value_new(bytes_of_text("set"), &stat);
-	znode_set(&fs, bytes_of_text("/a"), value, &stat);
+	znode_set(fs_cache(&fs), bytes_of_text("/a"), value, &stat);
 	value_drop(value);
 	assert_string_equal(get("/a", ZNODE_DATA).text, "set");
 }
@@ -213,23 +215,23 @@ static void a_type_is_told_by_children_and_null(void **state)
 	struct answer answer;
 
 	ask_shown(&answer, "/file");
-	reply_children("/file", "", 5);
+	reply_with_children("/file", "", 5);
 	assert_int_equal(answer.count, 1);
 	assert_false(answer.is_dir);
 
 	ask_shown(&answer, "/dir");
-	reply_children("/dir", "child", 5);
+	reply_with_children("/dir", "child", 5);
 	assert_true(answer.is_dir);
 
 	ask_shown(&answer, "/null");
-	reply_children("/null", "", 0);
+	reply_with_children("/null", "", 0);
 	assert_int_equal(answer.count, 0);
-	reply_data("/null", BYTES_NULL, 1, 0);
+	reply_with_data("/null", BYTES_NULL, 1, 0);
 	assert_true(answer.is_dir);
 
 	ask_shown(&answer, "/empty");
-	reply_children("/empty", "", 0);
-	reply_data("/empty", bytes_of("", 0), 1, 0);
+	reply_with_children("/empty", "", 0);
+	reply_with_data("/empty", bytes_of("", 0), 1, 0);
 	assert_int_equal(answer.count, 1);
 	assert_false(answer.is_dir);
 }
@@ -241,16 +243,16 @@ static void contenders_make_no_directory(void **state)
 	struct answer answer;
 
 	ask_shown(&answer, "/locked");
-	reply_children("/locked", CONTENDER, 5);
+	reply_with_children("/locked", CONTENDER, 5);
 	assert_false(answer.is_dir);
 
 	ask_shown(&answer, "/locked-dir");
-	reply_children("/locked-dir", CONTENDER " child", 5);
+	reply_with_children("/locked-dir", CONTENDER " child", 5);
 	assert_true(answer.is_dir);
 
 	ask_shown(&answer, "/locked-empty");
-	reply_children("/locked-empty", CONTENDER, 0);
-	reply_data("/locked-empty", bytes_of("", 0), 1, 1);
+	reply_with_children("/locked-empty", CONTENDER, 0);
+	reply_with_data("/locked-empty", bytes_of("", 0), 1, 1);
 	assert_int_equal(answer.count, 1);
 	assert_false(answer.is_dir);
 }
@@ -278,19 +280,19 @@ static void memory_is_bounded_and_the_latest_stays(void **state)
 	struct answer answer;
 	char path[32];
 
-	fs.znodes.unpinned_max = 64 << 20;
+	fs.cache->unpinned_max = 64 << 20;
 	for (int i = 0; i < 100; i++) {
 		snprintf(path, sizeof(path), "/big-%d", i);
 		memset(&answer, 0, sizeof(answer));
 		ask(&answer, path, ZNODE_STAT);
-		reply_children(path, "", (int32_t)size);
+		reply_with_children(path, "", (int32_t)size);
 		created(bytes_of_text(path), bytes_of(data, size),
 			&(struct zk_stat){.czxid = 1, .pzxid = 1, .data_length = (int32_t)size});
-		assert_false(znode_cache_shrink(&fs));
-		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
+		assert_false(cache_shrink(fs_cache(&fs)));
+		assert_true(cache_cost(fs.cache) <= fs.cache->unpinned_max);
 	}
-	assert_null(znode_peek(&fs, bytes_of_text("/big-0")));
-	assert_true(znode_peek(&fs, bytes_of_text("/big-99"))->known & ZNODE_DATA);
+	assert_null(znode_peek(fs_cache(&fs), bytes_of_text("/big-0")));
+	assert_true(znode_peek(fs_cache(&fs), bytes_of_text("/big-99"))->known & ZNODE_DATA);
 	free(data);
 }
 
@@ -302,49 +304,49 @@ static void create_many(const char *prefix, int count, struct bytes data)
 	for (int i = 0; i < count; i++) {
 		snprintf(path, sizeof(path), "%s%d", prefix, i);
 		created(bytes_of_text(path), data, &stat);
-		assert_false(znode_cache_shrink(&fs));
-		assert_true(znode_cache_cost(&fs.znodes) <= fs.znodes.unpinned_max);
+		assert_false(cache_shrink(fs_cache(&fs)));
+		assert_true(cache_cost(fs.cache) <= fs.cache->unpinned_max);
 	}
 }
 
 static void what_no_server_knows_is_spared_within_a_bound(void **state)
 {
 	options.emptydir = true;
-	fs.znodes.unpinned_max = 64 << 10;
+	fs.cache->unpinned_max = 64 << 10;
 	create_many("/empty", 1, bytes_of("", 0));
 	create_many("/full", 1000, bytes_of_text("value"));
-	assert_null(znode_peek(&fs, bytes_of_text("/full0")));
-	assert_int_equal(znode_peek(&fs, bytes_of_text("/empty0"))->file_czxid, 1);
+	assert_null(znode_peek(fs_cache(&fs), bytes_of_text("/full0")));
+	assert_int_equal(znode_peek(fs_cache(&fs), bytes_of_text("/empty0"))->local.file_czxid, 1);
 
 	create_many("/later", 1000, bytes_of("", 0));
-	assert_null(znode_peek(&fs, bytes_of_text("/empty0")));
-	assert_true(znode_peek(&fs, bytes_of_text("/later999"))->known & ZNODE_DATA);
+	assert_null(znode_peek(fs_cache(&fs), bytes_of_text("/empty0")));
+	assert_true(znode_peek(fs_cache(&fs), bytes_of_text("/later999"))->known & ZNODE_DATA);
 	options.emptydir = false;
 }
 
 static void a_loss_of_the_connection_forgets_all(void **state)
 {
-	struct znode *znode = znode_use(&fs, bytes_of_text("/a"));
+	struct znode *znode = znode_use(fs_cache(&fs), bytes_of_text("/a"));
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
-	fs.session_live = false;
-	znode_forget_all(&fs);
-	assert_null(znode_peek_stat(&fs, bytes_of_text("/a")));
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
+	fs.session.is_live = false;
+	znode_forget_all(fs_cache(&fs));
+	assert_null(znode_peek_stat(fs_cache(&fs), bytes_of_text("/a")));
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("value"), 3, 0);
+	reply_with_data("/a", bytes_of_text("value"), 3, 0);
 	assert_string_equal(answer.text, "value");
 	assert_int_equal(znode->known, 0);
-	znode_unuse(&fs, znode);
-	assert_int_equal(fs.znodes.by_path.count, 0);
+	znode_unuse(fs.cache, znode);
+	assert_int_equal(fs.cache->by_path.count, 0);
 }
 
 static void ask_empty(struct answer *answer, const char *path)
 {
 	ask_shown(answer, path);
-	reply_children(path, "", 0);
-	reply_data(path, bytes_of("", 0), 1, 0);
+	reply_with_children(path, "", 0);
+	reply_with_data(path, bytes_of("", 0), 1, 0);
 	assert_int_equal(answer->count, 1);
 }
 
@@ -357,14 +359,14 @@ static void with_emptydir_only_what_was_made_here_is_an_empty_file(void **state)
 	assert_true(answer.is_dir);
 
 	created(bytes_of_text("/ours"), bytes_of("", 0), &(struct zk_stat){.czxid = 1});
-	znode_forget_all(&fs);
+	znode_forget_all(fs_cache(&fs));
 	ask_shown(&answer, "/ours");
 	reply_exists("/ours", stat_of(0, 0, 0));
 	assert_int_equal(answer.count, 1);
 	assert_false(answer.is_dir);
 
 	/* Deleted, and made anew by others. */
-	znode_deleted(&fs, bytes_of_text("/ours"));
+	znode_deleted(fs_cache(&fs), bytes_of_text("/ours"));
 	ask_empty(&answer, "/ours");
 	assert_true(answer.is_dir);
 	options.emptydir = false;
@@ -375,17 +377,17 @@ static void a_value_is_not_passed_on_with_a_newer_stat(void **state)
 	struct answer answer;
 
 	ask(&answer, "/a", ZNODE_DATA);
-	reply_data("/a", bytes_of_text("old"), 3, 0);
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_CHILDREN);
+	reply_with_data("/a", bytes_of_text("old"), 3, 0);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT | ZNODE_CHILDREN);
 	ask(&answer, "/a", ZNODE_DATA);
-	znode_forget(&fs, bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
-	reply_data("/a", bytes_of_text("new"), 4, 0);
+	znode_forget(fs_cache(&fs), bytes_of_text("/a"), ZNODE_STAT | ZNODE_DATA);
+	reply_with_data("/a", bytes_of_text("new"), 4, 0);
 	assert_string_equal(answer.text, "new");
 }
 
 static bool is_fresh(const char *path)
 {
-	return znode_is_fresh(&fs, znode_peek(&fs, bytes_of_text(path)));
+	return znode_is_fresh(fs_cache(&fs), znode_peek(fs_cache(&fs), bytes_of_text(path)));
 }
 
 static void a_proof_renews_what_was_read_after_the_last_unreported_change(void **state)
@@ -397,7 +399,7 @@ static void a_proof_renews_what_was_read_after_the_last_unreported_change(void *
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
 		last_zxid = 10 + (zxid_t)i;
 		ask(&answer, paths[i], ZNODE_DATA);
-		reply_data(paths[i], bytes_of_text("value"), 3, 0);
+		reply_with_data(paths[i], bytes_of_text("value"), 3, 0);
 	}
 	last_heard_ms = now_ms += 20000;
 	ask(&answer, "/asked", ZNODE_DATA);
@@ -406,14 +408,14 @@ static void a_proof_renews_what_was_read_after_the_last_unreported_change(void *
 	jute_write_long(&proof, 77);
 	reply(ZK_OP_GET_DATA, ZK_UNREPORTED_PATH, ZK_OUTCOME_REPLIED, ZK_OK, &proof);
 	buf_release(&proof);
-	reply_data("/asked", bytes_of_text("value"), 3, 0);
+	reply_with_data("/asked", bytes_of_text("value"), 3, 0);
 	assert_true(is_fresh("/late"));
 	assert_false(is_fresh("/early"));
 	assert_false(is_fresh("/zookeeper/config"));
 	last_heard_ms = now_ms += 9001;
 	assert_false(is_fresh("/late"));
 	last_heard_ms = now_ms -= 9001;
-	znode_check_again(&fs);
+	znode_check_again(fs.cache);
 	assert_false(is_fresh("/late"));
 }
 
@@ -421,7 +423,7 @@ static void a_proof_renews_what_was_read_after_the_last_unreported_change(void *
 
 static bool lacks(const char *path)
 {
-	return listing_lacks(&fs, bytes_of_text(path));
+	return listing_lacks(fs_cache(&fs), bytes_of_text(path));
 }
 
 static void list_dir(const char *names)
@@ -429,13 +431,13 @@ static void list_dir(const char *names)
 	struct answer answer;
 
 	ask(&answer, "/d", ZNODE_CHILDREN);
-	reply_children("/d", names, 0);
+	reply_with_children("/d", names, 0);
 }
 
 static void name_event(const char *path, bool exists)
 {
-	listing_event(&fs, bytes_of_text(path), exists);
-	znode_listed_anew(&fs, bytes_of_text(path));
+	listing_event(fs_cache(&fs), bytes_of_text(path), exists);
+	znode_listed_anew(fs_cache(&fs), bytes_of_text(path));
 }
 
 static void reply_dir_stat(int32_t cversion, int32_t children)
@@ -453,7 +455,7 @@ static void a_listing_answers_for_a_second_after_its_question_was_sent(void **st
 
 	ask(&answer, "/d", ZNODE_CHILDREN);
 	now_ms += 400;
-	reply_children("/d", "a b", 0);
+	reply_with_children("/d", "a b", 0);
 	assert_true(lacks("/d/c"));
 	assert_false(lacks("/d/a"));
 	now_ms += 600;
@@ -472,14 +474,15 @@ static void a_listing_in_use_is_renewed_before_it_expires(void **state)
 
 static void a_sync_a_lock_and_a_lost_connection_end_a_listing(void **state)
 {
-	void (*const ends[])(struct fs *) = {znode_check_again, znode_end_recent, znode_forget_all};
+	void (*const ends[])(struct cache *) = {znode_check_again, znode_end_recent,
+						znode_forget_all};
 
 	list_dir("a");
 	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++) {
-		znode_refresh(&fs, bytes_of_text("/d"), ZNODE_CHILDREN);
-		reply_children("/d", "a", 0);
+		znode_refresh(fs_cache(&fs), bytes_of_text("/d"), ZNODE_CHILDREN);
+		reply_with_children("/d", "a", 0);
 		assert_true(lacks("/d/c"));
-		ends[i](&fs);
+		ends[i](fs_cache(&fs));
 		assert_false(lacks("/d/c"));
 	}
 }
@@ -487,7 +490,7 @@ static void a_sync_a_lock_and_a_lost_connection_end_a_listing(void **state)
 static void events_keep_a_listing_and_its_list_up(void **state)
 {
 	list_dir("a b");
-	listing_refresh(&fs, bytes_of_text("/d/c"));
+	listing_refresh(fs_cache(&fs), bytes_of_text("/d/c"));
 	name_event("/d/c", true);
 	name_event("/d/a", false);
 	/* The same multi may create it again, until a reply has advanced the session's zxid. */
@@ -497,14 +500,14 @@ static void events_keep_a_listing_and_its_list_up(void **state)
 	assert_true(lacks("/d/a"));
 	assert_false(lacks("/d/c"));
 	assert_int_equal(get("/d", ZNODE_CHILDREN).count, 1);
-	assert_memory_equal(znode_peek(&fs, bytes_of_text("/d"))->children.encoded.data,
+	assert_memory_equal(znode_peek(fs_cache(&fs), bytes_of_text("/d"))->children.encoded.data,
 			    "\0\0\0\1b\0\0\0\1c", 10);
 }
 
 static void a_change_without_an_event_drops_a_listing(void **state)
 {
 	list_dir("a hidden");
-	listing_refresh(&fs, bytes_of_text("/d/c"));
+	listing_refresh(fs_cache(&fs), bytes_of_text("/d/c"));
 	name_event("/d/c", true);
 	/* One unreadable child has replaced another. */
 	reply_dir_stat(3, 3);
@@ -518,7 +521,7 @@ static void an_own_create_without_an_event_is_not_missing(void **state)
 	list_dir("a");
 	assert_true(lacks("/d/c"));
 	created(bytes_of_text("/d/c"), bytes_of_text(""), &stat);
-	znode_doubt(&fs, bytes_of_text("/d/c"));
+	znode_doubt(fs_cache(&fs), bytes_of_text("/d/c"));
 	assert_false(lacks("/d/c"));
 }
 

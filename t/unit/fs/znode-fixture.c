@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/request/request.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -41,20 +40,6 @@ int client_submit(struct client *client, struct zk_request *request, zk_client_o
 	return 0;
 }
 
-/* The ACLs are left out: each is known at once, and has no attributes. */
-void znode_acl_ask(struct fs *of, struct znode *znode)
-{
-}
-
-void znode_acl_check(struct znode *znode)
-{
-	znode->acl.is_known = true;
-}
-
-void znode_acl_drop(struct znode_cache *cache, struct znode *znode)
-{
-}
-
 void client_abandon(struct client *client, uint64_t id)
 {
 	abandoned_id = id;
@@ -90,10 +75,30 @@ msec_t loop_now_ms(const struct loop *loop)
 	return now_ms;
 }
 
+struct node *node_of_path(struct node_table *nodes, struct bytes path)
+{
+	return NULL;
+}
+
 /* ---- questions ---- */
 
 struct fs_options options = {.acl = "world:anyone:cdrwa"};
 struct fs fs;
+
+/* As fs/session/drain.h, for a mount without events. */
+static void take_outputs(void)
+{
+	struct cache_output *output;
+
+	do {
+		for (fetch_send(&fs); (output = cache_next(fs.cache)); fetch_send(&fs)) {
+			if (output->kind == CACHE_ANSWER)
+				output->answer.then(output->answer.data, output->answer.code,
+						    output->answer.error, output->znode);
+			cache_finish(fs_cache(&fs), output);
+		}
+	} while (cache_settle(fs_cache(&fs)));
+}
 
 static void take(void *data, int32_t code, int error, struct znode *znode)
 {
@@ -106,7 +111,7 @@ static void take(void *data, int32_t code, int error, struct znode *znode)
 		return;
 	answer->known = znode->known;
 	answer->stat = znode->stat;
-	answer->is_dir = znode_is_shown_as_dir(&fs, znode);
+	answer->is_dir = znode_is_shown_as_dir(fs.cache, znode);
 	if (znode->known & ZNODE_DATA)
 		memcpy(answer->text, znode->value->data, znode->value->size);
 }
@@ -117,8 +122,7 @@ struct answer get(const char *path, unsigned want)
 	static size_t next;
 	struct answer *answer = &answers[next++ % 1000];
 
-	memset(answer, 0, sizeof(*answer));
-	znode_get(&fs, bytes_of_text(path), want, take, answer);
+	ask(answer, path, want);
 	return *answer;
 }
 
@@ -126,39 +130,67 @@ void ask(struct answer *answer, const char *path, unsigned want)
 {
 	memset(answer, 0, sizeof(*answer));
 	znode_get(&fs, bytes_of_text(path), want, take, answer);
+	take_outputs();
 }
 
 void ask_shown(struct answer *answer, const char *path)
 {
 	memset(answer, 0, sizeof(*answer));
 	znode_get_shown(&fs, bytes_of_text(path), take, answer);
+	take_outputs();
 }
 
 size_t asked_count(void)
 {
 	size_t count = 0;
 
+	take_outputs();
 	list_for_each (&asked, at)
-		count++;
+		count += list_item(at, struct asked, link)->opcode != ZK_OP_GET_ACL;
 	return count;
+}
+
+static struct asked *oldest(void)
+{
+	assert_false(list_is_empty(&asked));
+	return list_item(list_first(&asked), struct asked, link);
+}
+
+static void reply_to_oldest(enum zk_outcome outcome, int32_t code, const struct buf *body)
+{
+	struct zk_reply zk_reply = {.outcome = outcome, .code = code, .sent = true};
+	struct asked *question = oldest();
+
+	list_remove(&question->link);
+	jute_reader_init(&zk_reply.body, body ? body->data : NULL, body ? body->size : 0, 1 << 20);
+	question->on_reply(&zk_reply, question->data);
+	free(question->path);
+	free(question);
+	take_outputs();
+}
+
+/* The getACL before a question fares as that does. Each ACL is open, and has no attributes. */
+static void reply_acl_first(enum zk_outcome outcome, int32_t code)
+{
+	struct zk_get_acl_response response = {zk_acls_open(), stat_of(1, 0, 0)};
+	struct buf buf;
+
+	if (oldest()->opcode != ZK_OP_GET_ACL)
+		return;
+	buf_init(&buf, 1000);
+	zk_get_acl_response_write(&buf, &response);
+	reply_to_oldest(outcome, code, &buf);
+	buf_release(&buf);
 }
 
 void reply(int32_t opcode, const char *path, enum zk_outcome outcome, int32_t code,
 	   const struct buf *body)
 {
-	struct list *at = list_first(&asked);
-	struct zk_reply zk_reply = {.outcome = outcome, .code = code, .sent = true};
-	struct asked *question;
-
-	assert_non_null(at);
-	question = list_item(at, struct asked, link);
-	assert_int_equal(question->opcode, opcode);
-	assert_string_equal(question->path, path);
-	list_remove(at);
-	jute_reader_init(&zk_reply.body, body ? body->data : NULL, body ? body->size : 0, 1 << 20);
-	question->on_reply(&zk_reply, question->data);
-	free(question->path);
-	free(question);
+	take_outputs();
+	reply_acl_first(outcome, code);
+	assert_int_equal(oldest()->opcode, opcode);
+	assert_string_equal(oldest()->path, path);
+	reply_to_oldest(outcome, code, body);
 }
 
 struct zk_stat stat_of(zxid_t mzxid, int32_t length, int32_t children)
@@ -187,7 +219,7 @@ void reply_exists(const char *path, struct zk_stat stat)
 	buf_release(&buf);
 }
 
-void reply_data(const char *path, struct bytes data, zxid_t mzxid, int32_t children)
+void reply_with_data(const char *path, struct bytes data, zxid_t mzxid, int32_t children)
 {
 	struct zk_get_data_response response = {
 		.data = data, .stat = stat_of(mzxid, (int32_t)bytes_size(data), children)};
@@ -199,7 +231,7 @@ void reply_data(const char *path, struct bytes data, zxid_t mzxid, int32_t child
 	buf_release(&buf);
 }
 
-void reply_children(const char *path, const char *names, int32_t length)
+void reply_with_children(const char *path, const char *names, int32_t length)
 {
 	struct zk_get_children2_response response = {0};
 	struct buf list, buf;
@@ -231,15 +263,16 @@ int set_up(void **state)
 	last_heard_ms = now_ms;
 	memset(&fs, 0, sizeof(fs));
 	fs.options = &options;
-	fs.session_live = true;
-	znode_cache_init(&fs.znodes);
-	fs.znodes.watched = true;
+	fs.session.is_live = true;
+	fs.client = (struct client *)&asked; /* opaque */
+	fs.cache = cache_new(&options, "/");
+	fs.cache->watched = true;
 	return 0;
 }
 
 int tear_down(void **state)
 {
 	assert_int_equal(asked_count(), 0);
-	znode_cache_release(&fs.znodes);
+	cache_free(fs.cache);
 	return 0;
 }

@@ -5,7 +5,10 @@
 #include "fs/core/fs.h"
 #include "t/unit/lib/cmocka.h"
 
-/* A mount's cache of znodes, with a client whose requests wait until the test answers them. */
+/*
+ * A mount's cache of znodes, with a client whose requests wait until the test answers them. The
+ * fixture answers each getACL itself, and does not count it.
+ */
 
 struct asked {
 	struct list link;
@@ -44,9 +47,9 @@ void reply(int32_t opcode, const char *path, enum zk_outcome outcome, int32_t co
 struct zk_stat stat_of(zxid_t mzxid, int32_t length, int32_t children);
 void reply_error(int32_t opcode, const char *path, int32_t code);
 void reply_exists(const char *path, struct zk_stat stat);
-void reply_data(const char *path, struct bytes data, zxid_t mzxid, int32_t children);
+void reply_with_data(const char *path, struct bytes data, zxid_t mzxid, int32_t children);
 /* names: separated by spaces */
-void reply_children(const char *path, const char *names, int32_t length);
+void reply_with_children(const char *path, const char *names, int32_t length);
 int set_up(void **state);
 int tear_down(void **state);
 
