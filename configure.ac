@@ -89,6 +89,11 @@ AC_SUBST([LIBC_LDFLAGS])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes], [have_cmocka=no])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "$have_cmocka" = yes])
 
+# The simulator of the mount needs coroutines, which musl lacks.
+AC_CHECK_TOOL([OBJCOPY], [objcopy])
+AC_CHECK_FUNC([makecontext])
+AM_CONDITIONAL([HAVE_MOUNTSIM], [test "$with_fuse,$ac_cv_func_makecontext,${OBJCOPY:+yes}" = yes,yes,yes])
+
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
   [], [enable_werror=no])

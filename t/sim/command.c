@@ -193,7 +193,7 @@ int sim_command(const struct sim_kind *kind, char **argv)
 
 		options.seed += done;
 		set_replay(kind, &options);
-		sim_run(kind, &options, &outcome);
+		(kind->run ? kind->run : sim_run)(kind, &options, &outcome);
 		if (arguments.is_verbose) {
 			printf("seed %" PRIu64 ": ", options.seed);
 			print_tally(&outcome.tally, outcome.virtual_ms, outcome.recovery_ms);

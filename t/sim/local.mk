@@ -3,6 +3,7 @@
 #	world/		time, network, disks, machines, and what breaks them
 #	core/		what zabsim runs on the machines: the consensus core, below a small server
 #	replica/	what replicasim runs there: whole replicas
+#	mount/		what mountsim adds: the real mount, on a model of the kernel
 #	check/		what must hold
 #	scenario/	what lies behind an ensemble, and cases that are played on purpose
 #	store/		the real store on a disk that loses what was not synced
@@ -66,6 +67,47 @@ sim_libs = t/sim/libsim.a replica/server/libserver-mutable.a replica/metrics/lib
 check_PROGRAMS += %D%/zabsim %D%/replicasim
 t_sim_zabsim_CPPFLAGS = $(mutable)
 t_sim_replicasim_CPPFLAGS = $(mutable)
+
+if HAVE_MOUNTSIM
+check_PROGRAMS += %D%/mountsim
+t_sim_mountsim_SOURCES = %D%/mountsim.c \
+	%D%/mount/audit.c %D%/mount/audit.h \
+	%D%/mount/conn.c \
+	%D%/mount/dcache.c \
+	%D%/mount/device.c \
+	%D%/mount/helpers.c \
+	%D%/mount/kernel.h \
+	%D%/mount/look.c %D%/mount/look.h \
+	%D%/mount/machine.c %D%/mount/machine.h \
+	%D%/mount/mishap.c %D%/mount/mishap.h \
+	%D%/mount/play.c %D%/mount/play.h \
+	%D%/mount/process.c %D%/mount/process.h \
+	%D%/mount/scene.c %D%/mount/scene.h \
+	%D%/mount/task.c %D%/mount/task.h \
+	%D%/mount/truth.c %D%/mount/truth.h \
+	%D%/mount/user.c %D%/mount/user.h \
+	%D%/mount/uv.c \
+	%D%/mount/vfs.c %D%/mount/vfs.h \
+	%D%/mount/walk.c \
+	%D%/mount/watcher.c %D%/mount/watcher.h \
+	%D%/mount/writer.c %D%/mount/writer.h
+t_sim_mountsim_CPPFLAGS = $(mutable)
+t_sim_mountsim_LDFLAGS = $(AM_LDFLAGS) $(mountsim_wraps:%=-Wl,--wrap=%)
+t_sim_mountsim_LDADD = %D%/libsealed.a fs/libfs.a $(client_libs) $(FUSE_LIBS) $(DEFLATE_LIBS) $(CRYPTO_LIBS)
+mountsim_wraps = clock_gettime getrandom writev heap_trim_step log_say word_ask word_cancel \
+	fuse_lowlevel_notify_inval_inode call_of_thread mountpoint_request_max_ms notifier_send \
+	invalidator_send
+
+# The mount and the server have functions of the same names. So this library has the servers and
+# their world as one object, of which only the simulator's functions are visible.
+sealed_libs = %D%/libsim.a replica/server/libserver-mutable.a replica/metrics/libmetrics.a \
+	replica/tree/libtree.a replica/zab/libzab-mutable.a
+CLEANFILES += %D%/libsealed.a %D%/sealed.o
+%D%/libsealed.a: $(sealed_libs)
+	$(AM_V_GEN)$(CC) -r -nostdlib -fno-lto -o %D%/sealed.o -u sim_command -u sim_whole_replicas $(sealed_libs)
+	$(AM_V_at)$(OBJCOPY) -w -G 'sim_*' -G 'whole_*' -G server_config_init %D%/sealed.o
+	$(AM_V_at)rm -f $@ && $(AR) rcs $@ %D%/sealed.o
+endif
 
 if HAVE_CMOCKA
 check_LIBRARIES += %D%/store/librig.a

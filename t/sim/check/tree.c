@@ -20,6 +20,7 @@ enum {
 
 struct entry {
 	zxid_t zxid;
+	struct blob *txn;
 	uint64_t digest;
 	uint64_t sum; /* where it is made */
 	session_id_t session_id;
@@ -73,6 +74,7 @@ struct whole_check {
 	size_t removed;
 	zxid_t acknowledged;
 	int64_t confirmed_us;
+	bool trusts_order;
 	/* Of the transaction at hand. */
 	struct map noted; /* struct noted */
 };
@@ -133,6 +135,8 @@ void whole_check_free(struct whole_check *check)
 	map_release(&check->sessions);
 	replay_release(&check->replay);
 	tree_free(check->model);
+	for (size_t i = 0; i < check->count; i++)
+		blob_unref(check->history[i].txn);
 	free(check->history);
 	free(check);
 }
@@ -354,22 +358,40 @@ static void check_new_znode(struct whole_check *check, zxid_t zxid, const struct
 			 zxid, owner);
 }
 
+static void trace_version(struct whole_check *check, const struct path *path)
+{
+	const struct whole_version *version = &path->versions[path->count - 1];
+
+	if (!version->exists)
+		sim_say(check->world, "tree", "0x%" PRIx64 " %s is gone", version->zxid,
+			path->text);
+	else
+		sim_say(check->world, "tree", "0x%" PRIx64 " %s has %d bytes%s, %d children%s",
+			version->zxid, path->text, version->stat.data_length,
+			version->data_hash == whole_check_hash(BYTES_NULL) ? " (null)" : "",
+			version->stat.num_children, version->is_private ? ", and is private" : "");
+}
+
 static void add_version(struct whole_check *check, zxid_t zxid, struct bytes text)
 {
 	const struct znode *znode = tree_find(check->model, text);
 	struct path *path = get_path(check, text);
 	struct whole_version *version;
+	struct zk_acls acls;
 
 	path->versions =
 		mem_grow(path->versions, path->count, &path->capacity, sizeof(path->versions[0]));
 	version = &path->versions[path->count++];
-	*version = (struct whole_version){.zxid = zxid, .exists = znode != NULL};
+	*version = (struct whole_version){
+		.zxid = zxid, .at_us = check->world->now_us, .exists = znode != NULL};
 	if (!znode) {
 		path->sequence = -1;
 		return;
 	}
 	znode_stat(znode, false, &version->stat);
 	version->data_hash = whole_check_hash(znode_data(znode));
+	acls = acl_list_acls(znode->acls);
+	version->is_private = !zk_acls_are_public(&acls);
 	if (znode->czxid == zxid)
 		check_new_znode(check, zxid, znode, text);
 }
@@ -517,11 +539,12 @@ static void append(struct whole_check *check, int64_t sid, zxid_t zxid, struct b
 	entry = &check->history[check->count++];
 	*entry = (struct entry){
 		.zxid = zxid,
+		.txn = blob_ref(blob),
 		.session_id = txn.header.session_id,
 		.cxid = txn.header.cxid,
 		.type = txn.header.type,
 	};
-	if (txn.header.cxid > 0)
+	if (txn.header.cxid > 0 && !check->trusts_order)
 		check_order(check, &txn);
 	if (txn.header.type == ZK_OP_DELETE_CONTAINER)
 		check_removal(check, zxid, txn.record.delete.path);
@@ -531,8 +554,10 @@ static void append(struct whole_check *check, int64_t sid, zxid_t zxid, struct b
 	if (replay_mismatches(&check->replay) > 0 && !check->world->has_corruption)
 		sim_fail(check->world, "0x%" PRIx64 " carries another digest than the model's",
 			 zxid);
-	map_for_each (&check->noted, at)
+	map_for_each (&check->noted, at) {
 		add_version(check, zxid, map_entry_key(at));
+		trace_version(check, find_path(check, map_entry_key(at)));
+	}
 	forget_noted(check);
 	follow_session(check, &txn);
 	entry->digest = tree_digest(check->model);
@@ -545,6 +570,21 @@ void whole_check_delivered(struct whole_check *check, int64_t sid, zxid_t zxid, 
 {
 	if (zxid > whole_check_last(check))
 		append(check, sid, zxid, txn);
+}
+
+struct whole_check *whole_check_fork(struct whole_check *earlier, zxid_t zxid)
+{
+	struct whole_check *check = whole_check_new(earlier->world, earlier);
+
+	check->trusts_order = true;
+	for (size_t i = 0; i < earlier->count && earlier->history[i].zxid <= zxid; i++)
+		append(check, 0, earlier->history[i].zxid, earlier->history[i].txn);
+	return check;
+}
+
+void whole_check_trust_order(struct whole_check *check)
+{
+	check->trusts_order = true;
 }
 
 void whole_check_tree(struct whole_check *check, int64_t sid, const struct tree *tree)
@@ -672,6 +712,11 @@ bool whole_check_is_open(const struct whole_check *check, session_id_t id)
 	const struct tree_session *session = tree_find_session(check->model, id);
 
 	return session && session->open;
+}
+
+bool whole_check_has_sessions(const struct whole_check *check)
+{
+	return tree_next_session(check->model, NULL);
 }
 
 size_t whole_check_expired(const struct whole_check *check)

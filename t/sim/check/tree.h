@@ -36,6 +36,10 @@ struct whole_check;
 /* earlier is the one of another history, for servers that have it still; NULL. It is freed, too. */
 struct whole_check *whole_check_new(struct sim_world *world, struct whole_check *earlier);
 void whole_check_free(struct whole_check *check);
+/* Return the checker of a history that goes on from that zxid of an earlier one, and frees it. */
+struct whole_check *whole_check_fork(struct whole_check *earlier, zxid_t zxid);
+/* The clients do not report their writes, so rule 3 is left out. */
+void whole_check_trust_order(struct whole_check *check);
 
 /* ---- replicas ---- */
 
@@ -56,6 +60,7 @@ void whole_check_proposed(struct whole_check *check, int64_t sid, struct bytes t
 void whole_check_welcomed(struct whole_check *check, int64_t sid, session_id_t id, zxid_t zxid);
 /* At the end of the history. */
 bool whole_check_is_open(const struct whole_check *check, session_id_t id);
+bool whole_check_has_sessions(const struct whole_check *check);
 /* How many sessions have expired, not closed by their clients. */
 size_t whole_check_expired(const struct whole_check *check);
 /* How many containers have gone by themselves. */
@@ -80,7 +85,9 @@ int64_t whole_check_confirmed_us(const struct whole_check *check);
 
 struct whole_version {
 	zxid_t zxid; /* since when */
+	int64_t at_us;
 	bool exists;
+	bool is_private; /* Not everybody may read it. */
 	struct zk_stat stat;
 	uint64_t data_hash;
 };

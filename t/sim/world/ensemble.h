@@ -35,11 +35,15 @@ struct sim_options {
 void sim_options_init(struct sim_options *options);
 
 struct sim_ensemble;
+struct sim_outcome;
 struct sim_tally;
 
 struct sim_kind {
 	const char *name;                           /* of its simulator */
 	const char *(*mutation_name)(int mutation); /* of 0, 1, ...; NULL beyond the last */
+	/* It runs a seed instead of sim_run (run.h). May be NULL. */
+	void (*run)(const struct sim_kind *kind, const struct sim_options *options,
+		    struct sim_outcome *ret_outcome);
 
 	struct sim_host *(*new_host)(struct sim_ensemble *ensemble, const struct zab_config *config,
 				     uint64_t seed);

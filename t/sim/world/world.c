@@ -110,6 +110,21 @@ void sim_trace(struct sim_world *world, int64_t sid, const char *what, int64_t a
 		       (uint64_t)c);
 }
 
+void sim_say(struct sim_world *world, const char *who, const char *format, ...)
+{
+	char text[256];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	world->trace_hash = hash_word(world->trace_hash, (uint64_t)world->now_us);
+	sim_trace_bytes(world, bytes_of_text(who));
+	sim_trace_bytes(world, bytes_of_text(text));
+	if (world->is_tracing)
+		printf("%10.3f %s %s\n", (double)world->now_us / 1000, who, text);
+}
+
 void sim_trace_bytes(struct sim_world *world, struct bytes bytes)
 {
 	world->trace_hash = sim_hash(world->trace_hash, bytes.data, bytes_size(bytes));

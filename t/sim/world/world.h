@@ -66,6 +66,9 @@ bool sim_timer_is_set(const struct sim_timer *timer);
 /* Something happened at a server (0: at none): up to three numbers that tell it. */
 void sim_trace(struct sim_world *world, int64_t sid, const char *what, int64_t a, int64_t b,
 	       int64_t c);
+/* The same in words. */
+void sim_say(struct sim_world *world, const char *who, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
 /* Bytes that went somewhere: hashed, never printed. */
 void sim_trace_bytes(struct sim_world *world, struct bytes bytes);
 
