@@ -119,8 +119,9 @@ static void on_shown(void *data, int32_t code, int error, struct znode *znode)
 	struct query *query = data;
 	struct node *node = query->node;
 
-	if (code == ZK_OK && node->attached && is_same_znode(node, znode) &&
-	    !change_is_of_value(query->request->fs, node, znode))
+	/* An earlier waiter for this answer may have found the new type, and detached the node. */
+	if (code == ZK_OK && is_same_znode(node, znode) &&
+	    (!node->attached || !change_is_of_value(query->request->fs, node, znode)))
 		code = ZK_NONODE;
 	on_stat(query, code, error, znode);
 }
