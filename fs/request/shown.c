@@ -120,9 +120,17 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 	set_size(node, &seen, ret_stat);
 }
 
+/* The notifier creates a file by an answer that may be outdated when the kernel gets the node. */
+static bool may_have_become_dir(const struct cache *cache, const struct node *node)
+{
+	return node->kind == NODE_FILE && (!znode_can_be_shown(cache, node->znode) ||
+					   znode_is_shown_as_dir(cache, node->znode));
+}
+
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->events.stale_until ||
+	    may_have_become_dir(fs_cache(fs), node) ||
 	    (node->file && view_differs(node, &node->znode->stat)) ||
 	    retry_forbids_caching(&fs->requests.retries, node->nodeid, loop_now_ms(fs->loop)))
 		return 0;
