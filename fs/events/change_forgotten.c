@@ -70,11 +70,9 @@ bool change_compare_forgotten(struct fs *fs, const struct znode *znode)
 
 	if (!record || node_of_path(fs->nodes, path) || change_own_find(fs->events.change, path))
 		return false;
-	/* With a recursive watch, an event or the comparison reports a replacement. */
-	if (record->czxid != znode->stat.czxid)
-		differs = fs->cache->one_shot;
-	else
-		differs = has_other_type(fs, record, znode);
+	/* A recursive watch reports a replacement, but after a restore only as a write. */
+	differs = (fs->cache->one_shot && record->czxid != znode->stat.czxid) ||
+		  has_other_type(fs, record, znode);
 	if (differs)
 		change_retype_forgotten(fs, path);
 	return differs;
