@@ -333,6 +333,8 @@ void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 	if (znode->watchers.changed_after && parts != 0 &&
 	    znode->stat.mzxid > znode->watchers.changed_after)
 		znode->watchers.changed = true;
+	if (!is_live && (parts & ZNODE_CHILDREN) && znode_is_shown_as_dir(fs_cache(fs), znode))
+		(void)change_compare_forgotten(fs, znode);
 	if (!is_live)
 		tell_changed(fs, path);
 	znode->watchers.changed = false;
@@ -371,8 +373,9 @@ void change_one_shot_event(struct fs *fs, enum zk_event_type type, struct bytes 
 	const struct node *node = node_of_path_live(fs->nodes, path);
 
 	look(fs, type, path);
-	/* The kernel may forget the file before the answer comes. */
-	if (node && type == ZK_EVENT_NODE_DATA_CHANGED && !change_own_find(fs->events.change, path))
+	/* The kernel may forget the file before the answer shows a new value, znode or type. */
+	if (node && (type == ZK_EVENT_NODE_DATA_CHANGED || !node_is_dir(node)) &&
+	    !change_own_find(fs->events.change, path))
 		node->znode->watchers.changed = true;
 	if (!is_watched_by_name(fs, path))
 		return;
