@@ -57,8 +57,11 @@ void znode_outdate(struct cache *cache, const struct zk_changed_znode *changed)
 	/* The path may have another znode now, which the session may not read. */
 	if (changed->kind >= ZK_CHANGED_ZNODE)
 		znode->readable = false;
-	if (changed->kind == ZK_CHANGED_ACL)
-		acl_outdate(znode);
+	if (changed->kind != ZK_CHANGED_ACL)
+		return;
+	acl_outdate(znode);
+	/* A one-shot watch is used up without an event while the session may not read the znode. */
+	znode->asking.armed = 0;
 }
 
 /* ---- own writes ---- */
