@@ -412,6 +412,11 @@ static void end_round(struct compare *compare, enum compare_phase next)
 static void finish(struct compare *compare)
 {
 	end_round(compare, COMPARE_COMPLETE);
+	/* The zxids of the deletions belong to the lost history, and would hide later ones. */
+	if (compare->has_gone_back) {
+		path_ring_release(&compare->deleted);
+		path_ring_init(&compare->deleted);
+	}
 	compare->has_gone_back = false;
 	compare_drop_lists(compare);
 	compare_clear_notes(&compare->own);

@@ -84,7 +84,12 @@ static void compare_attrs(const struct compare_item *item, struct znode *znode)
 
 void compare_name_gone(struct compare *compare, struct bytes path, zxid_t existed_zxid)
 {
-	if (!path_ring_has(&compare->deleted, path, existed_zxid) && !is_gone_by_us(compare, path))
+	/* In another history, no zxid says whether the name came back after that deletion. */
+	bool was_told = compare->has_gone_back
+				? compare_was_told(compare, ZK_EVENT_NODE_DELETED, path)
+				: path_ring_has(&compare->deleted, path, existed_zxid);
+
+	if (!was_told && !is_gone_by_us(compare, path))
 		compare_tell(compare, ZK_EVENT_NODE_DELETED, path);
 }
 
@@ -102,6 +107,12 @@ static bool take_replacement(const struct compare_item *item, const struct zk_st
 	return true;
 }
 
+/* The write of a directory without a node raises nothing, so it can't stand for a creation. */
+static bool may_be_file(const struct zk_stat *stat)
+{
+	return stat->num_children == 0 && stat->data_length > 0;
+}
+
 /* Whether watchers know this very znode. In another history, the name has to do. */
 static bool is_known(const struct compare_item *item, const struct zk_stat *stat)
 {
@@ -111,8 +122,9 @@ static bool is_known(const struct compare_item *item, const struct zk_stat *stat
 	if (!compare->has_gone_back)
 		return stat->czxid <= compare->seen_zxid &&
 		       !path_ring_has(&compare->deleted, path, stat->czxid);
-	return (item->was_known && !was_end_told(item)) ||
-	       compare_was_told(compare, ZK_EVENT_NODE_DATA_CHANGED, path);
+	/* With one-shot watches, the lists report creations, and only a write counts here. */
+	return (item->was_known && (compare->fs->cache->one_shot || !was_end_told(item))) ||
+	       (compare_was_told(compare, ZK_EVENT_NODE_DATA_CHANGED, path) && may_be_file(stat));
 }
 
 static void compare_name(const struct compare_item *item, struct znode *znode)
