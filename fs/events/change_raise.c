@@ -444,11 +444,11 @@ void change_take_difference(struct fs *fs, enum zk_event_type type, struct bytes
 
 	/*
 	 * With one-shot watches, each answer is compared when it comes (change_one_shot.c). Of a
-	 * file without a node, only its watch tells, and that does not fire for an older value.
+	 * file without a node, only its watch tells, and that does not fire for an older value. A
+	 * lookup may have given it a node since.
 	 */
 	if (fs->cache->one_shot &&
-	    (!compare_has_gone_back(fs->events.compare) || type != ZK_EVENT_NODE_DATA_CHANGED ||
-	     node_of_path_live(fs->nodes, path)))
+	    (!compare_has_gone_back(fs->events.compare) || type != ZK_EVENT_NODE_DATA_CHANGED))
 		return;
 	if (own)
 		hold_difference(fs, own, type, path);
