@@ -111,7 +111,8 @@ static bool is_under_way(const struct compare *compare, struct bytes path)
 
 void compare_begin_names(struct compare *compare, struct bytes path, const struct znode *dir)
 {
-	bool has_changed = !dir || dir->stat.pzxid > compare->seen_zxid;
+	/* The root of a restored empty tree has the pzxid 0. */
+	bool has_changed = !dir || dir->stat.pzxid > compare->seen_zxid || compare->has_gone_back;
 	struct names *names;
 
 	if ((!has_changed && !has_watched_values(compare, &dir->stat)) ||
