@@ -83,7 +83,7 @@ static void ask(struct cache *cache, struct znode *znode, enum cache_question qu
 
 static bool must_ask_children_first(const struct cache *cache, const struct znode *znode)
 {
-	return !znode->readable || (cache->one_shot && !(znode->asking.armed & ZNODE_CHILD_WATCH));
+	return !znode->readable || (cache->one_shot && !(znode->trust.armed & ZNODE_CHILD_WATCH));
 }
 
 /* The questions that bring those parts. */
@@ -196,7 +196,7 @@ void znode_disarm(struct cache *cache, struct bytes path, unsigned watches)
 	if (!znode)
 		return;
 	name_set_drop(cache, znode);
-	znode->asking.armed &= ~watches;
+	trust_note_armed(znode, znode->trust.armed & ~watches);
 	znode->known = 0;
 	znode->last_known &= watches == ZNODE_CHILD_WATCH ? ~(unsigned)ZNODE_CHILDREN : 0;
 	if (watches == ZNODE_BOTH_WATCHES)
@@ -208,7 +208,7 @@ static void arm(struct cache *cache, struct znode *znode)
 {
 	bool wants_both = znode->use_count > 0 && !znode_is_unlistable(znode);
 	unsigned unarmed =
-		(wants_both ? ZNODE_BOTH_WATCHES : ZNODE_DATA_WATCH) & ~znode->asking.armed;
+		(wants_both ? ZNODE_BOTH_WATCHES : ZNODE_DATA_WATCH) & ~znode->trust.armed;
 	enum cache_question question = unarmed & ZNODE_CHILD_WATCH ? ASK_CHILDREN : ASK_EXISTS;
 	struct cache_output *output;
 
@@ -249,7 +249,7 @@ void znode_held(struct cache *cache, struct znode *znode)
 {
 	if (!cache->one_shot || !znode)
 		return;
-	if (znode->asking.armed != ZNODE_BOTH_WATCHES)
+	if (znode->trust.armed != ZNODE_BOTH_WATCHES)
 		znode_arm(cache, znode_path(znode));
 	(void)cache_emit(cache, CACHE_HELD, znode);
 }
@@ -259,7 +259,7 @@ static void review_watches(struct cache *cache, const struct cache_output *seen)
 {
 	struct znode *znode = seen->znode;
 
-	if (!seen->request.error && znode->readable && znode->asking.armed != ZNODE_BOTH_WATCHES)
+	if (!seen->request.error && znode->readable && znode->trust.armed != ZNODE_BOTH_WATCHES)
 		znode_arm(cache, znode_path(znode));
 	if (seen->request.code != ZK_NONODE)
 		return;
@@ -468,8 +468,9 @@ void ask_take_reply(struct cache *cache, struct cache_output *output, const stru
 
 	output->request.sets_watch &= !reply->is_stale;
 	if (output->request.sets_watch && !error)
-		znode->asking.armed |=
-			question == ASK_CHILDREN ? ZNODE_CHILD_WATCH : ZNODE_DATA_WATCH;
+		trust_note_armed(znode, znode->trust.armed |
+						(question == ASK_CHILDREN ? ZNODE_CHILD_WATCH
+									  : ZNODE_DATA_WATCH));
 	/* Without a node, nothing else would arm the watch again, or tell of the change. */
 	if (!is_replied && !cache->now.is_live &&
 	    (output->request.is_arming || znode->watchers.changed))

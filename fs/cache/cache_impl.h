@@ -55,6 +55,8 @@ void trust_enter_era(const struct cache *cache, struct znode *znode);
 void trust_note_checked(const struct cache *cache, struct znode *znode);
 /* That reply had its Stat, and the request was sent at asked_ms. */
 void trust_note_confirmed(const struct cache *cache, struct znode *znode, msec_t asked_ms);
+/* The server holds these one-shot watches now, and no others. */
+void trust_note_armed(struct znode *znode, unsigned watches);
 void trust_end_recent(struct znode *znode);
 
 /* ---- acl.c ---- */

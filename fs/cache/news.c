@@ -61,7 +61,7 @@ void znode_outdate(struct cache *cache, const struct zk_changed_znode *changed)
 		return;
 	acl_outdate(znode);
 	/* A one-shot watch is used up without an event while the session may not read the znode. */
-	znode->asking.armed = 0;
+	trust_note_armed(znode, 0);
 }
 
 /* ---- own writes ---- */

@@ -68,7 +68,7 @@ bool znode_recall(const struct cache *cache, struct znode *znode, unsigned want)
 bool znode_is_covered(const struct cache *cache, const struct znode *znode)
 {
 	bool is_watched =
-		cache->watched || (cache->one_shot && znode->asking.armed == ZNODE_BOTH_WATCHES);
+		cache->watched || (cache->one_shot && znode->trust.armed == ZNODE_BOTH_WATCHES);
 
 	return cache->now.is_live && is_watched && znode->exists && znode->readable &&
 	       znode->acl.is_known && !root_is_link(cache, znode) && znode_is_current(cache, znode);
@@ -98,6 +98,11 @@ void trust_note_confirmed(const struct cache *cache, struct znode *znode, msec_t
 {
 	znode->trust.confirmed_ms = asked_ms;
 	znode->trust.confirmed_round = cache->recent_round;
+}
+
+void trust_note_armed(struct znode *znode, unsigned watches)
+{
+	znode->trust.armed = (uint8_t)watches;
 }
 
 void trust_end_recent(struct znode *znode)

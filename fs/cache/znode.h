@@ -109,6 +109,7 @@ struct znode {
 		unsigned checked_round;   /* the cache's round at that reply */
 		unsigned confirmed_round; /* its recent_round at that Stat; 0: doubted since */
 		unsigned era;             /* the cache's when the entry was last looked up */
+		uint8_t armed;            /* ZNODE_*_WATCH that the server holds */
 		bool is_recalled; /* known was taken from last_known, whose Stat may be outdated */
 	} trust;
 
@@ -116,7 +117,6 @@ struct znode {
 		struct list waiting; /* the answers that are due */
 		struct list arming;  /* in cache->to_arm, while a watch is to be armed */
 		uint8_t asked;       /* the questions in flight that bring a Stat */
-		uint8_t armed;       /* ZNODE_*_WATCH that the server holds */
 		uint8_t acl_tries;   /* replies in a row that the ACL did not fit */
 		bool awaits_acl;
 	} asking;

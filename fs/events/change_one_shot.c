@@ -217,7 +217,7 @@ static void watch_attrs(struct fs *fs, const struct znode *znode)
 
 	if (!znode->acl.is_known && znode->attrs_of.czxid)
 		znode_refresh_acl(fs_cache(fs), path);
-	if (!(znode->asking.armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
+	if (!(znode->trust.armed & ZNODE_CHILD_WATCH) && needs_child_watch(fs, znode))
 		znode_refresh(fs_cache(fs), path, ZNODE_CHILDREN);
 }
 

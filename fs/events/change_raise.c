@@ -141,10 +141,14 @@ static void take_deleted(struct fs *fs, struct bytes path, struct node *node, bo
 
 /* ---- a changed value ---- */
 
+/* data may be NULL. */
 static void data_is_gone(struct fs *fs, struct node *data)
 {
-	const struct node *dir = node_of_path(fs->nodes, bytes_of_text(data->path));
+	const struct node *dir;
 
+	if (!data)
+		return;
+	dir = node_of_path(fs->nodes, bytes_of_text(data->path));
 	file_gone(data);
 	node_detach(fs->nodes, data);
 	inval_inode(fs, data->nodeid);
@@ -174,6 +178,8 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
 	list_remove(&node->events.retype_link);
 	if (is_gone)
 		data_is_gone(fs, node);
+	else if (is_retyped && node->kind == NODE_DIR)
+		data_is_gone(fs, node_of_key(fs->nodes, NODE_DATA, znode_path(znode), NULL));
 	if (is_gone && shown && !is_retyped)
 		inject_deleted_data(fs, shown, node);
 	if (is_retyped && shown->attached)

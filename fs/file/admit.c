@@ -404,11 +404,6 @@ static void review(struct applicant *applicant)
 	loop_again(loop);
 }
 
-static void on_timer(uv_timer_t *timer)
-{
-	/* The hook runs in this turn. */
-}
-
 static void on_turn(struct loop_hook *hook)
 {
 	struct admission *admission = list_item(hook, struct admission, hook);
@@ -419,7 +414,7 @@ static void on_turn(struct loop_hook *hook)
 	if (list_is_empty(&admission->applicants))
 		(void)uv_timer_stop(&admission->timer);
 	else
-		(void)uv_timer_start(&admission->timer, on_timer, REVIEW_MS, REVIEW_MS);
+		(void)uv_timer_start(&admission->timer, loop_wake, REVIEW_MS, REVIEW_MS);
 }
 
 static int apply(struct applicant wanted)

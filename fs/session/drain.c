@@ -27,7 +27,7 @@ static bool take_next(struct fs *fs)
 		fs->handoff.has_lost_lock = false;
 		lock_end_lost(fs, "its znode was deleted");
 	} else if (fs->handoff.may_inject) {
-		/* It comes before the answers, because a command that starts may need one of them. */
+		/* It comes first, because a command that starts may need one of the answers. */
 		inject_pump(fs);
 		fs->handoff.may_inject = false;
 	} else if ((output = cache_next(fs->cache))) {

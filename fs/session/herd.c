@@ -34,7 +34,7 @@ static void on_due(uv_timer_t *timer)
 	const struct znode *znode = znode_peek(fs_cache(fs), path);
 
 	/* An access may have listed the file meanwhile. */
-	if (!znode || !(znode->asking.armed & ZNODE_CHILD_WATCH))
+	if (!znode || !(znode->trust.armed & ZNODE_CHILD_WATCH))
 		change_event(fs, ZK_EVENT_NODE_CHILDREN_CHANGED, path, -1);
 	delayed_free(delayed);
 }

@@ -102,7 +102,7 @@ SIMULATED = {
         841, "fs/core/inval.c", "node->slot.lookup_count > 0", "false"),
 
     "fired-watch-stays-armed": Mutation(
-        1, "fs/cache/ask.c", "znode->asking.armed &= ~watches;", ""),
+        1, "fs/cache/ask.c", "znode->trust.armed &= ~watches;", ""),
     "cache-never-shrinks": Mutation(
         1, "fs/cache/entry.c", "i < SLICE_COUNT", "false"),
     "forgotten-inode-stays": Mutation(

@@ -126,7 +126,7 @@ static void without_space_for_a_watch_a_question_is_sent_again_first(void **stat
 	reply(request, NULL);
 	cache_finish(cache, next(CACHE_SEEN));
 	take_answer(&waiter, 0);
-	assert_int_equal(znode_peek(cache, bytes_of_text("/a"))->asking.armed, 0);
+	assert_int_equal(znode_peek(cache, bytes_of_text("/a"))->trust.armed, 0);
 }
 
 static void so_it_is_if_nobody_waits(void **state)
