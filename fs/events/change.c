@@ -313,16 +313,24 @@ void change_disconnected(struct fs *fs)
 	inval_all_inodes_soon(fs);
 }
 
+/* The comparison skips the changes that events have reported, even if their types are unknown. */
+static void resume(struct fs *fs)
+{
+	inject_resume(fs);
+	change_begin_type_checks(fs);
+	(void)change_continue_type_checks(fs); /* the next sync takes the rest */
+}
+
 void change_compare_all(struct fs *fs)
 {
 	compare_begin(fs->events.compare, false);
-	inject_resume(fs);
+	resume(fs);
 }
 
 void change_catch_up(struct fs *fs)
 {
 	compare_begin(fs->events.compare, true);
-	inject_resume(fs);
+	resume(fs);
 }
 
 void change_use_one_shot(struct fs *fs)

@@ -196,9 +196,12 @@ struct silent_change {
 static void on_value(void *data, int32_t code, int error, struct znode *znode)
 {
 	struct silent_change *change = data;
+	struct node *shown = node_of_path(change->fs->nodes, bytes_of_text(change->node->path));
 
 	if (code == ZK_OK && change->node->attached)
 		(void)change_is_of_value(change->fs, change->node, znode);
+	else if (shown && code == ZK_CONNECTIONLOSS)
+		change_outdate_node(change->fs, shown);
 	change->fs->events.change->awaited_count -= change->is_awaited;
 	node_drop(change->fs->nodes, change->node);
 	free(change);

@@ -108,4 +108,7 @@ SIMULATED = {
     "forgotten-inode-stays": Mutation(
         1, "fs/inode/node.c", "node->slot.lookup_count -= lookup_count;",
         "node->slot.lookup_count -= lookup_count > 0;"),
+
+    "failed-type-check-is-dropped": Mutation(
+        78, "fs/events/change_raise.c", "change_outdate_node(change->fs, shown);", ";"),
 }
