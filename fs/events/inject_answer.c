@@ -254,6 +254,9 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;
 	node_hold(command->node);
+	/* The kernel applies this answer to an inode that it has even after an invalidation. */
+	if (command->node->slot.lookup_count > 0)
+		node_note_being_set(command->node);
 	answer_entry(fs, fuse, command->node);
 	return true;
 }

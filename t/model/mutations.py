@@ -111,4 +111,6 @@ SIMULATED = {
 
     "failed-type-check-is-dropped": Mutation(
         78, "fs/events/change_raise.c", "change_outdate_node(change->fs, shown);", ";"),
+    "mkdir-overtakes-invalidation": Mutation(
+        373, "fs/events/inject_answer.c", "node_note_being_set(command->node);", ";"),
 }
