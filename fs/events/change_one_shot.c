@@ -330,6 +330,8 @@ void change_one_shot_seen(struct fs *fs, struct znode *znode, unsigned parts)
 	/* An own end is announced already, though a rename may still have to move the node. */
 	else if (is_live && znode->watchers.announced && !is_left_to_own(fs, path))
 		tell_deleted(fs, path);
+	else if (is_watched_by_name(fs, path))
+		take_deleted_name(fs, path);
 	if (znode->watchers.changed_after && parts != 0 &&
 	    znode->stat.mzxid > znode->watchers.changed_after)
 		znode->watchers.changed = true;

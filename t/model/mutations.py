@@ -113,4 +113,7 @@ SIMULATED = {
         78, "fs/events/change_raise.c", "change_outdate_node(change->fs, shown);", ";"),
     "mkdir-overtakes-invalidation": Mutation(
         373, "fs/events/inject_answer.c", "node_note_being_set(command->node);", ";"),
+    "missing-name-stays-announced": Mutation(
+        704, "fs/events/change_one_shot.c", "else if (is_watched_by_name(fs, path))",
+        "else if (false)"),
 }
