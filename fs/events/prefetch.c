@@ -61,7 +61,11 @@ static void take_modified(struct fs *fs, struct command *command, int32_t code,
 			  const struct znode *znode)
 {
 	struct bytes path = bytes_of_text(command->path);
+	struct node *file = node_of_key(fs->nodes, NODE_FILE, path, NULL);
 
+	/* A node that outlives its inode has no record among the forgotten ones. */
+	if (!command->node && code == ZK_OK && command->is_dir && file)
+		(void)change_is_of_value(fs, file, znode);
 	if (command->node)
 		command->is_void = code == ZK_OK && !change_is_of_value(fs, command->node, znode);
 	else if (command->is_dir)

@@ -116,4 +116,6 @@ SIMULATED = {
     "missing-name-stays-announced": Mutation(
         704, "fs/events/change_one_shot.c", "else if (is_watched_by_name(fs, path))",
         "else if (false)"),
+    "held-file-keeps-its-type": Mutation(
+        538, "fs/events/prefetch.c", "(void)change_is_of_value(fs, file, znode);", ";"),
 }
