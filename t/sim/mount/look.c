@@ -85,6 +85,9 @@ bool sim_look_at_names(struct sim_thread *thread, struct sim_truth *truth, int p
 	buf_init(&names, SIZE_MAX);
 	if (!error) {
 		error = vfs_list(thread, &dir, &names);
+		/* A directory that becomes a file is deleted, although its name stays. */
+		if (error == -ENOENT && sim_truth_was_file(truth, path, begun.floors[path]))
+			error = -ENOTDIR;
 		(void)vfs_close(thread, &dir); /* nothing was written */
 	}
 	for (int child = path + 1; !error && child < SIM_PATH_COUNT; child++) {

@@ -130,6 +130,15 @@ static zxid_t find_oldest(const struct sim_truth *truth, int path, zxid_t floor,
 	return found;
 }
 
+bool sim_truth_was_file(const struct sim_truth *truth, int path, zxid_t since_zxid)
+{
+	const struct whole_version *version = version_at(truth, path, INT64_MAX);
+
+	while (!may_be_file(version) && version->zxid > since_zxid)
+		version = version_at(truth, path, version->zxid - 1);
+	return may_be_file(version);
+}
+
 /* ---- writes ---- */
 
 void sim_truth_begin(struct sim_truth *truth, struct whole_check *model)

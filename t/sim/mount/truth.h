@@ -82,5 +82,7 @@ const struct whole_version *sim_truth_latest(const struct sim_truth *truth, int 
 bool sim_truth_is_current(const struct sim_truth *truth, int path, struct sim_sight sight);
 /* Whether the mount could not read the znode at that zxid, or at a later one. */
 bool sim_truth_was_private(const struct sim_truth *truth, int path, zxid_t since_zxid);
+/* Whether it could be shown as a file in that time. */
+bool sim_truth_was_file(const struct sim_truth *truth, int path, zxid_t since_zxid);
 
 #endif
