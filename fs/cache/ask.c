@@ -206,7 +206,8 @@ void znode_disarm(struct cache *cache, struct bytes path, unsigned watches)
 /* Ask the next question that arms a watch, if one is needed. */
 static void arm(struct cache *cache, struct znode *znode)
 {
-	bool wants_both = znode->use_count > 0 && !znode_is_unlistable(znode);
+	bool wants_both = (znode->use_count > 0 || znode->asking.has_lost_list) &&
+			  !znode_is_unlistable(znode);
 	unsigned unarmed =
 		(wants_both ? ZNODE_BOTH_WATCHES : ZNODE_DATA_WATCH) & ~znode->trust.armed;
 	enum cache_question question = unarmed & ZNODE_CHILD_WATCH ? ASK_CHILDREN : ASK_EXISTS;
@@ -471,9 +472,11 @@ void ask_take_reply(struct cache *cache, struct cache_output *output, const stru
 		trust_note_armed(znode, znode->trust.armed |
 						(question == ASK_CHILDREN ? ZNODE_CHILD_WATCH
 									  : ZNODE_DATA_WATCH));
+	if (question == ASK_CHILDREN)
+		znode->asking.has_lost_list = output->request.sets_watch && !is_replied;
 	/* Without a node, nothing else would arm the watch again, or tell of the change. */
 	if (!is_replied && !cache->now.is_live &&
-	    (output->request.is_arming || znode->watchers.changed))
+	    (output->request.is_arming || znode->watchers.changed || znode->asking.has_lost_list))
 		arm_later(cache, znode);
 	output->request.code = code;
 	output->request.error = error;

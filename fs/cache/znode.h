@@ -119,6 +119,7 @@ struct znode {
 		uint8_t asked;       /* the questions in flight that bring a Stat */
 		uint8_t acl_tries;   /* replies in a row that the ACL did not fit */
 		bool awaits_acl;
+		bool has_lost_list; /* the last question for a child watch got no reply */
 	} asking;
 
 	struct {                    /* owner: lru.c */

@@ -118,4 +118,6 @@ SIMULATED = {
         "else if (false)"),
     "held-file-keeps-its-type": Mutation(
         538, "fs/events/prefetch.c", "(void)change_is_of_value(fs, file, znode);", ";"),
+    "lost-list-is-not-asked-again": Mutation(
+        1081, "fs/cache/ask.c", "output->request.sets_watch && !is_replied;", "false;"),
 }
