@@ -125,6 +125,7 @@ struct znode *znode_ask(struct cache *cache, struct bytes path, unsigned want, z
 	waiter = mem_alloc(sizeof(*waiter));
 	*waiter = (struct cache_output){.znode = znode,
 					.answer = {then, data, want, .missing = want & ~known}};
+	waiter->answer.joined = znode->asking.asked;
 	list_init(&waiter->link);
 	list_append(&znode->asking.waiting, &waiter->link);
 	questions = questions_for(cache, znode, waiter->answer.missing) & ~znode->asking.asked;
@@ -356,7 +357,17 @@ void ask_answer(struct cache *cache, struct cache_output *seen)
 	struct znode *znode = seen->znode;
 	enum cache_question question = seen->request.question;
 	int32_t code = seen->request.code;
+	struct list late;
 
+	/* No event outdates a refusal, so it is not for those who came after the question. */
+	list_init(&late);
+	list_for_each_safe (&znode->asking.waiting, at) {
+		if (code == ZK_NOAUTH && (waiter_at(at)->answer.joined & question)) {
+			list_remove(at);
+			list_append(&late, at);
+		}
+		waiter_at(at)->answer.joined &= ~question;
+	}
 	if (seen->request.sets_watch)
 		review_watches(cache, seen);
 	lru_recount(cache, znode);
@@ -368,6 +379,9 @@ void ask_answer(struct cache *cache, struct cache_output *seen)
 	else
 		wake(cache, znode, parts_of(question), code == ZK_OK ? ZK_MARSHALLINGERROR : code,
 		     seen->request.error);
+	if (!list_is_empty(&late) && !(znode->asking.asked & question))
+		ask(cache, znode, question);
+	list_splice(&znode->asking.waiting, &late);
 	cache_queue(cache, seen, CACHE_SETTLED);
 }
 

@@ -70,6 +70,7 @@ struct cache_output {
 			void *data;
 			unsigned want;
 			unsigned missing; /* ZNODE_* that it still waits for */
+			unsigned joined;  /* the questions in flight that are older than it */
 			int32_t code;
 			int error;
 		} answer;

@@ -120,4 +120,6 @@ SIMULATED = {
         538, "fs/events/prefetch.c", "(void)change_is_of_value(fs, file, znode);", ";"),
     "lost-list-is-not-asked-again": Mutation(
         1081, "fs/cache/ask.c", "output->request.sets_watch && !is_replied;", "false;"),
+    "refusal-is-shared": Mutation(
+        841, "fs/cache/ask.c", "waiter->answer.joined = znode->asking.asked;", ""),
 }

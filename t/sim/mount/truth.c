@@ -202,20 +202,10 @@ static bool meets_draft(const struct sim_truth *truth, const struct sim_moment *
 	return truth->drafts[path].writer_count > 0 || begun->at_us <= truth->drafts[path].until_us;
 }
 
-/*
- * A directory on the way can refuse, too.
- *
- * NEEDSWORK: A read shares a question that is in flight, even if no watch covers the answer. So a
- * refusal can be a round trip old, or at worst a lease, and only an older one fails the run.
- */
+/* A directory on the way can refuse, too. */
 static bool may_refuse(const struct sim_truth *truth, const struct sim_moment *begun, int path)
 {
-	const struct whole_version *version = version_at(truth, path, INT64_MAX);
-
-	while (!version->is_private && version->zxid > 0 &&
-	       version->at_us > begun->at_us - ZK_READ_LEASE_MS * INT64_C(1000))
-		version = version_at(truth, path, version->zxid - 1);
-	return version->is_private || sim_truth_was_private(truth, path, begun->floors[path]) ||
+	return sim_truth_was_private(truth, path, begun->floors[path]) ||
 	       (path != SIM_ROOT && may_refuse(truth, begun, paths[path].parent));
 }
 
