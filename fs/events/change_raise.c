@@ -50,7 +50,7 @@ static void check_node(struct fs *fs, struct node *node, const struct znode *zno
 	node_hold(node);
 	if (is_other || is_relinked)
 		file_gone(node);
-	if (!is_other && (is_relinked || node->kind != kind) && node_is_live(node))
+	if (!is_other && (is_relinked || node->kind != kind))
 		change_retype(fs, node);
 	if (is_relinked)
 		node_detach(fs->nodes, node);

@@ -122,4 +122,7 @@ SIMULATED = {
         1081, "fs/cache/ask.c", "output->request.sets_watch && !is_replied;", "false;"),
     "refusal-is-shared": Mutation(
         841, "fs/cache/ask.c", "waiter->answer.joined = znode->asking.asked;", ""),
+    "lookup-retypes-held-node-silently": Mutation(
+        1457, "fs/events/change_raise.c", "(is_relinked || node->kind != kind))",
+        "(is_relinked || node->kind != kind) && node_is_live(node))"),
 }
