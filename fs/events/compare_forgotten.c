@@ -36,12 +36,13 @@ void compare_release_forgotten(struct compare *compare)
 	map_release(&compare->forgotten);
 }
 
-/* A list that was read during a comparison may already lack a name that watchers know. */
+/* A list that was kept for a comparison, or read during one, may lack a name that watchers know. */
 static bool is_listed(const struct compare *compare, struct bytes path, zxid_t czxid)
 {
 	const struct znode *dir = znode_peek(fs_cache(compare->fs), zk_path_parent(path));
 
 	return dir && dir->list.memory && czxid <= dir->list.pzxid &&
+	       !map_find(&compare->old_lists, zk_path_parent(path)) &&
 	       (compare->phase == COMPARE_COMPLETE || dir->list.pzxid <= compare->seen_zxid);
 }
 

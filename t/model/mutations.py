@@ -125,4 +125,8 @@ SIMULATED = {
     "lookup-retypes-held-node-silently": Mutation(
         1457, "fs/events/change_raise.c", "(is_relinked || node->kind != kind))",
         "(is_relinked || node->kind != kind) && node_is_live(node))"),
+    "kept-list-hides-forgotten-name": Mutation(
+        2290, "fs/events/compare_forgotten.c",
+        "!map_find(&compare->old_lists, zk_path_parent(path)) &&",
+        ""),
 }
