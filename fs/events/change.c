@@ -295,6 +295,9 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 		return;
 	audience_tell(fs, type, path, zxid);
 	own = own_of_event(fs->events.change, type, path);
+	/* The kernel hears of an own deletion only by its reply, which waits at the barrier. */
+	if (own && type == ZK_EVENT_NODE_DELETED)
+		inval_path(fs, path);
 	if (is_replaced && type == ZK_EVENT_NODE_DELETED)
 		change_raise_replacement(fs, path);
 	else if (own && !is_replaced)

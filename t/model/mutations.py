@@ -129,4 +129,6 @@ SIMULATED = {
         2290, "fs/events/compare_forgotten.c",
         "!map_find(&compare->old_lists, zk_path_parent(path)) &&",
         ""),
+    "own-deletion-stays-cached": Mutation(
+        1652, "fs/events/change.c", "if (own && type == ZK_EVENT_NODE_DELETED)", "if (false)"),
 }
