@@ -82,44 +82,35 @@ MUTATIONS = {
 
 SIMULATED = {
     "restore-goes-unnoticed": Mutation(
-        21, "fs/events/compare.c", "was_restored(compare) || contradicts_node(compare->fs, znode)",
+        25, "fs/events/compare.c", "was_restored(compare) || contradicts_node(compare->fs, znode)",
         "false"),
     "old-deletion-hides-new-one": Mutation(
-        580, "fs/events/path_ring.c", "slot && slot->zxid >= zxid", "slot"),
+        777, "fs/events/path_ring.c", "slot && slot->zxid >= zxid", "slot"),
     "forgotten-file-loses-write": Mutation(
-        59, "fs/events/change_one_shot.c", "node->znode->watchers.changed = true;", ";"),
+        74, "fs/events/change_one_shot.c", "node->znode->watchers.changed = true;", ";"),
 
     "lease-is-used-after-its-end": Mutation(
-        12, "fs/session/gate.c", "if (fresh_left_ms(fs) == 0 ||",
+        16, "fs/session/gate.c", "if (fresh_left_ms(fs) == 0 ||",
         "if (!fs->fresh.lease.is_held ||"),
     "change-keeps-kernel-attributes": Mutation(
-        13, "fs/core/inval.c", "&& !inval_cached(fs, node))", "&& false)"),
+        17, "fs/core/inval.c", "&& !inval_cached(fs, node))", "&& false)"),
     "failed-sync-answers-nobody": Mutation(
         2, "fs/session/gate.c", "request_reply_error(request, error);", ";"),
     "kernel-cache-outlasts-lease": Mutation(
-        173, "fs/core/fresh.c", "fs->options->nocto || cache_ms == 0", "true"),
+        174, "fs/core/fresh.c", "fs->options->nocto || cache_ms == 0", "true"),
     "invalidation-overtakes-answer": Mutation(
-        841, "fs/core/inval.c", "node->slot.lookup_count > 0", "false"),
+        352, "fs/core/inval.c", "node->slot.lookup_count > 0", "false"),
 
     "fired-watch-stays-armed": Mutation(
-        1, "fs/cache/ask.c", "znode->trust.armed &= ~watches;", ""),
+        1, "fs/cache/ask.c", "trust_note_armed(znode, znode->trust.armed & ~watches);", ""),
     "cache-never-shrinks": Mutation(
         1, "fs/cache/entry.c", "i < SLICE_COUNT", "false"),
     "forgotten-inode-stays": Mutation(
         1, "fs/inode/node.c", "node->slot.lookup_count -= lookup_count;",
         "node->slot.lookup_count -= lookup_count > 0;"),
 
-    "failed-type-check-is-dropped": Mutation(
-        78, "fs/events/change_raise.c", "change_outdate_node(change->fs, shown);", ";"),
     "mkdir-overtakes-invalidation": Mutation(
         373, "fs/events/inject_answer.c", "node_note_being_set(command->node);", ";"),
-    "missing-name-stays-announced": Mutation(
-        704, "fs/events/change_one_shot.c", "else if (is_watched_by_name(fs, path))",
-        "else if (false)"),
-    "held-file-keeps-its-type": Mutation(
-        538, "fs/events/prefetch.c", "(void)change_is_of_value(fs, file, znode);", ";"),
-    "lost-list-is-not-asked-again": Mutation(
-        1081, "fs/cache/ask.c", "output->request.sets_watch && !is_replied;", "false;"),
     "refusal-is-shared": Mutation(
         841, "fs/cache/ask.c", "waiter->answer.joined = znode->asking.asked;", ""),
     "lookup-retypes-held-node-silently": Mutation(
@@ -131,4 +122,16 @@ SIMULATED = {
         ""),
     "own-deletion-stays-cached": Mutation(
         1652, "fs/events/change.c", "if (own && type == ZK_EVENT_NODE_DELETED)", "if (false)"),
+    "stat-misses-type-of-earlier-waiter": Mutation(
+        220, "fs/names/attr.c", "!node->attached || !change_is_of_value",
+        "node->attached && !change_is_of_value"),
+    "possible-directory-is-cached": Mutation(
+        36, "fs/request/shown.c", "may_have_become_dir(fs_cache(fs), node) ||", ""),
+    "restored-directory-stays-file": Mutation(
+        121, "fs/events/change_forgotten.c", "has_other_type(fs, record, znode);",
+        "(record->czxid == znode->stat.czxid && has_other_type(fs, record, znode));"),
+    "empty-root-is-not-compared": Mutation(
+        127, "fs/events/compare_names.c", " || compare->has_gone_back;", ";"),
+    "forgotten-file-loses-replacement": Mutation(
+        313, "fs/events/change_one_shot.c", " || !node_is_dir(node))", ")"),
 }
