@@ -128,9 +128,7 @@ static void check_nodes(const struct fs *fs)
 	ASSERT(child_count < attached_count);
 	ASSERT(length_of(&fs->nodes->recent) == fs->nodes->recent_count);
 	/* The notifier would skip a directory for ever whose lock no request accounts for. */
-	list_for_each (&fs->requests.all, at) {
-		const struct request *request = list_item(at, struct request, link);
-
+	list_for_each_item (&fs->requests.all, const struct request, request) {
 		ASSERT(request->answered == request->is_late);
 		lock_count -= (request->dirs[0] != NULL) + (request->dirs[1] != NULL) +
 			      (request->inode != NULL);
@@ -170,13 +168,9 @@ static void check_files(const struct files *files)
 {
 	size_t dirty_size = 0;
 
-	list_for_each (&files->all, at) {
-		const struct file *file = list_item(at, struct file, link);
-
+	list_for_each_item (&files->all, const struct file, file) {
 		check_file(file);
-		list_for_each (&file->handles, link) {
-			const struct handle *handle = list_item(link, struct handle, link);
-
+		list_for_each_item (&file->handles, const struct handle, handle) {
 			check_handle(file, handle);
 			dirty_size += handle->accounted;
 		}

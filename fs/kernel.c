@@ -11,12 +11,11 @@
 #include "fs/host/mountpoint.h"
 #include "fs/mount_flags.h"
 #include "fs/ops.h"
-#include "fs/past_ops.h"
 #include "fs/request/request.h"
 #include "fs/request/trace.h"
 #include "src/base/log.h"
 
-/* Largest write(2) that the kernel passes on in one piece, and st_blksize. */
+/* Largest write(2) that the kernel passes on in one piece. */
 enum { WRITE_SIZE_MAX = 1 << 20 };
 
 /* libfuse 3.17 has functions for the capabilities. */

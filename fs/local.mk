@@ -12,7 +12,7 @@ fs_libfs_a_SOURCES = \
 	%D%/mount.c %D%/mount.h %D%/mount_impl.h %D%/mount_setup.c \
 	%D%/mount_flags.c %D%/mount_flags.h \
 	%D%/ops.c %D%/ops.h \
-	%D%/past_ops.c %D%/past_ops.h \
+	%D%/past_ops.c \
 	%D%/virtual.c %D%/virtual.h
 include fs/base/local.mk
 include fs/host/local.mk

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "fs/core/inval.h"
-#include "fs/events/change.h"
 #include "fs/events/compare.h"
 #include "fs/past/past.h"
 #include "src/base/heap_trim.h"

@@ -7,17 +7,16 @@
 /*
  * The options that the kernel enforces, and remount.
  *
- * zkfs itself enforces ro (fs->kernel.is_read_only), in every mount namespace. A read-only file system
- * would refuse the notifier too. But the flag of a mount point is what access(2), statvfs(3) and
- * /proc/mounts show, and it does not affect the notifier's clone (fs/events/reach.h). So that flag
- * is set as well wherever the notifier has a clone or is not needed.
+ * zkfs itself enforces ro (fs->kernel.is_read_only), in every mount namespace. A read-only file
+ * system would refuse the notifier too. But the flag of a mount point is what access(2), statvfs(3)
+ * and /proc/mounts show, and it does not affect the notifier's clone (fs/events/reach.h). So that
+ * flag is set as well wherever the notifier has a clone or is not needed.
  */
 
 /* The options for libfuse, as text that the caller frees. */
 char *mount_flags_text(const struct fs_options *options);
 
-/* Set the flags that libfuse can't. Call it once the notifier is attached. 0 or a negative errno.
- */
+/* Set the flags that libfuse can't. The notifier must be attached. 0 or a negative errno. */
 int mount_flags_apply(const struct fs *fs, struct error *ret_error);
 
 /*

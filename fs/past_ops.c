@@ -1,4 +1,4 @@
-#include "fs/past_ops.h"
+#include "fs/ops.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -6,7 +6,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "fs/ops.h"
 #include "fs/past/at.h"
 #include "fs/past/since.h"
 #include "fs/request/trace.h"

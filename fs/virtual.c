@@ -10,7 +10,6 @@
 #include "fs/events/inject.h"
 #include "fs/events/readers.h"
 #include "fs/file/handle.h"
-#include "fs/inode/zkfs_dir.h"
 #include "fs/lock/lock.h"
 #include "fs/memory.h"
 #include "fs/mount_impl.h"
@@ -164,9 +163,7 @@ static void set_mode(struct virtual *virtual, const char *mode)
 	virtual->query = NULL;
 	virtual->mode = mode;
 	virtual->mode_ms = loop_now_ms(virtual->fs->loop);
-	list_for_each (&virtual->opened, at) {
-		struct opened *opened = list_item(at, struct opened, link);
-
+	list_for_each_item (&virtual->opened, struct opened, opened) {
 		if (opened->kind == NODE_STATUS)
 			readers_wake(&opened->readers, false, answer_status, opened);
 	}

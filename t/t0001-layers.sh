@@ -89,7 +89,7 @@ host/
 	configured mountpoint service report
 cache/
 	announced journal output root lru trust name_set acl limit facts entry news proof era ask
-	listing shown step
+	listing type step
 inode/
 	zkfs_dir retry node_slot forgotten node_bare node predecessor
 core/

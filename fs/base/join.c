@@ -64,11 +64,12 @@ void waiters_add(struct list *waiters, void (*then)(void *data, int error), void
 
 void waiters_wake(struct list *waiters, int error)
 {
-	for (struct list *at; (at = list_first(waiters));) {
-		struct waiter waiter = *list_item(at, struct waiter, link);
+	while (!list_is_empty(waiters)) {
+		struct waiter *first = list_item(waiters->next, struct waiter, link);
+		struct waiter waiter = *first; /* NOLINT(clang-analyzer-unix.Malloc) */
 
-		list_remove(at);
-		free(list_item(at, struct waiter, link));
+		list_remove(&first->link);
+		free(first);
 		if (waiter.then)
 			waiter.then(waiter.data, error);
 	}

@@ -1,6 +1,5 @@
 fs_libfs_a_SOURCES += \
 	%D%/attrs.c %D%/attrs.h \
-	%D%/each.h \
 	%D%/grant.c %D%/grant.h \
 	%D%/join.c %D%/join.h \
 	%D%/name.c %D%/name.h \

@@ -18,7 +18,7 @@ static inline void *path_map_add(struct map *map, struct bytes path, size_t size
 {
 	char *item = mem_zalloc(size + bytes_size(path));
 
-	memcpy(item + size, path.data, bytes_size(path));
+	memcpy(item + size, path.data, bytes_size(path)); /* NOLINT(*NonNullParamChecker) */
 	map_insert(map, (void *)item, bytes_of(item + size, bytes_size(path)));
 	return item;
 }

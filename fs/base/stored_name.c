@@ -69,8 +69,7 @@ static bool encode(struct bytes name, struct buf *ret_stored)
 	return true;
 }
 
-/* Undo encode(), behind the mark. False: there is a '%' without two digits, or a byte of no name.
- */
+/* Undo encode(), after the mark. False: a '%' lacks two digits, or a byte is of no name. */
 static bool decode(struct bytes coded, struct buf *ret_name)
 {
 	const char *text = coded.data;

@@ -8,9 +8,9 @@
 
 /* The session timeout is divided by these. */
 enum {
-	/* A client pings that often, so the cache answers no longer after the server's last byte. */
+	/* A client pings that often, so a server that is silent for longer is not trusted. */
 	SILENCE_SHARE = 3,
-	/* A stopping mount waits for lock holders and services, and then still has time to commit. */
+	/* A stopping mount waits for lock holders and services, and still has time to commit. */
 	STOP_SHARE = 2,
 };
 
@@ -20,20 +20,20 @@ enum {
 	ZNODE_RECENT_MS = 1000,
 	/*
 	 * The kernel's cache ends this long before a lease. A program that calls only stat(2) then
-	 * causes a request in time for the renewal. Also, a lifetime starts only when the caller runs.
+	 * causes a request in time for the renewal. Also, a lifetime starts when the caller runs.
 	 */
 	KERNEL_MARGIN_MS = 100,
-	/* stat and df of the root, which many programs call in passing, wait for a silent server. */
+	/* Many programs call stat and df of the root, so a silent server must not hang them. */
 	SILENT_SERVER_MS = 1000,
 	/* Any signal interrupts a caller, SIGCHLD too, and programs expect no EINTR from files. */
 	INTERRUPT_GRACE_MS = 100,
-	/* fstat shows a reader the version that it has read lately. tail -f needs the new one then. */
+	/* fstat shows a reader the version that it has just read. Then tail -f gets the new one. */
 	READING_MS = 500,
 	/* With the option stale, no server has claimed a quorum for so long, so changes fail. */
 	STALE_GRACE_MS = 2000,
-	/* A majority that answers has this long to elect a leader, before it counts as no quorum. */
+	/* A majority that answers has this long to elect a leader, or it counts as no quorum. */
 	STALE_ELECTION_MS = 7000,
-	/* An age in .zkfs/at stands for one zxid until it is unused, so that a walk sees one tree. */
+	/* An age in .zkfs/at keeps its zxid until it is idle, so that a walk sees one tree. */
 	OLD_IDLE_MS = 5000,
 };
 
@@ -41,27 +41,27 @@ enum {
 enum {
 	/* A write relies on an answer whose change the server would not report. */
 	FRESH_PROOF_MS = 200,
-	/* An outage is no refusal, so an edit is admitted after this wait for the server's verdict. */
+	/* An outage is no refusal, so an edit is admitted after this wait for a verdict. */
 	ADMIT_PATIENCE_MS = 2000,
 	/* A log stays open, so its appends are committed when the oldest has this age. */
 	FILE_APPEND_AGE_MS = 1000,
 	/* A commit outlasts an election or a restart. After this time, its caller gets an error. */
 	COMMIT_PATIENCE_MS = 60000,
-	/* The chmod of a temporary file waits for a rename, which stores it in the same transaction. */
+	/* The chmod of a temporary file waits for a rename, which stores it in its transaction. */
 	TEMPORARY_WAIT_MS = 100,
-	/* Editors remove a file and create it again. Within this time, it keeps its ACL and kind. */
+	/* Editors remove a file and create it again. Within this time, it keeps its ACL. */
 	PREDECESSOR_AGE_MAX_MS = 5000,
 };
 
 /* Events and locks */
 enum {
-	/* A path walk waits for a replaced name to leave the kernel, but may itself hold that up. */
+	/* A path walk waits for a replaced name to leave the kernel, but may hold that up. */
 	FORMER_WAIT_MS = 200,
-	/* The kernel shows the rest of a deleted directory as empty, so a deletion waits for a lister. */
+	/* A deletion waits for a lister, to whom the kernel would show the rest as empty. */
 	TURN_LISTER_MS = 1000,
-	/* With one-shot watches, the mounts that wait for a lock together list it about that often. */
+	/* With one-shot watches, all mounts that wait for a lock list it about that often. */
 	HERD_DELAY_PER_WAITER_MS = 1000,
-	/* A wait for a lock that the kernel has ended keeps its place, so that its owner can ask again. */
+	/* If the kernel ends the wait for a lock, the caller can ask again and keep its place. */
 	PARKING_MS = 1000,
 };
 
@@ -71,7 +71,7 @@ enum {
 	QUORUM_TIMEOUT_MS = 60000,
 	/* With bg, a server has this long to accept or refuse the mount before that is made. */
 	BG_TIMEOUT_MS = 500,
-	/* A replica may need long to recover its log, or wait for that of an earlier mount to end. */
+	/* A replica may need long to recover its log, or wait for an earlier one to end. */
 	START_SILENCE_MAX_MS = 120000,
 };
 

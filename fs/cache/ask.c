@@ -226,9 +226,10 @@ static void arm(struct cache *cache, struct znode *znode)
 /* Without a server, the comparison goes on with this when one is back. */
 static void arm_next(struct cache *cache)
 {
+	size_t count_max = cache->is_client_full ? 1 : CACHE_ARMING_MAX;
 	struct list *first;
 
-	while (cache->now.is_live && cache->arming_count < CACHE_ARMING_MAX &&
+	while (cache->now.is_live && cache->arming_count < count_max &&
 	       (first = list_first(&cache->to_arm))) {
 		list_remove(first);
 		arm(cache, list_item(first, struct znode, asking.arming));
@@ -271,7 +272,8 @@ static void review_watches(struct cache *cache, const struct cache_output *seen)
 			ask(cache, znode, ASK_EXISTS);
 	} else if (!(znode->asking.asked & (ASK_EXISTS | ASK_DATA))) {
 		/*
-		 * An EXISTS that came just after the deletion has left a watch that may never fire. It stays while a question in flight may arm the same watch for a new znode.
+		 * An EXISTS that came just after the deletion has left a watch that may never fire.
+		 * It stays while a question in flight may arm the same watch for a new znode.
 		 */
 		(void)cache_request(cache, ASK_UNWATCH, znode);
 		znode->use_count++;
@@ -362,7 +364,10 @@ void ask_answer(struct cache *cache, struct cache_output *seen)
 	/* No event outdates a refusal, so it is not for those who came after the question. */
 	list_init(&late);
 	list_for_each_safe (&znode->asking.waiting, at) {
-		if (code == ZK_NOAUTH && (waiter_at(at)->answer.joined & question)) {
+		bool falls_back =
+			question != ASK_EXISTS && waiter_at(at)->answer.missing == ZNODE_STAT;
+
+		if (code == ZK_NOAUTH && !falls_back && (waiter_at(at)->answer.joined & question)) {
 			list_remove(at);
 			list_append(&late, at);
 		}
@@ -468,6 +473,7 @@ void ask_take_reply(struct cache *cache, struct cache_output *output, const stru
 	facts_catch_up(cache, znode);
 	znode->last_known = znode_last_known(cache, znode);
 	end_flight(cache, output);
+	cache->is_client_full = false;
 	if (is_replied)
 		trust_note_checked(cache, znode);
 	if (reply->is_stale && !error)
@@ -512,7 +518,10 @@ void ask_take_unsent(struct cache *cache, struct cache_output *output, int error
 	}
 	end_flight(cache, output);
 	znode->use_count++;
-	wake(cache, znode, parts_of(output->request.question), ZK_CONNECTIONLOSS, error);
+	/* A waiter that has its own question in flight does not depend on an arming one. */
+	if (!output->request.is_arming || !znode->asking.asked)
+		wake(cache, znode, parts_of(output->request.question), ZK_CONNECTIONLOSS, error);
+	cache->is_client_full = error != ENOSPC;
 	if (output->request.is_arming && error != ENOSPC)
 		arm_later(cache, znode); /* The next reply goes on with it. */
 	else if (output->request.is_arming)

@@ -17,7 +17,8 @@
  *	                            ---> cache --->     records of changes      (fs/cache/output.h)
  *	the time, the session and the lease             answers
  *
- * A hit is a plain query. fs/core/fetch.h sends the requests, and fs/session/drain.h takes the rest.
+ * A hit is a plain query. fs/core/fetch.h sends the requests, and fs/session/drain.h takes the
+ * rest.
  *
  * Memory is bounded by fs/memory.h: beyond unpinned_max, the least recently used entries are freed.
  * An entry that is in use loses its value instead. The rest of it is pinned: its ACL, which new
@@ -73,6 +74,7 @@ struct cache {
 
 	struct list to_arm;
 	size_t arming_count;
+	bool is_client_full; /* it has refused a question, and none was answered since */
 
 	unsigned round;        /* counts znode_check_again */
 	unsigned recent_round; /* counts znode_end_recent, from 1 */
@@ -82,7 +84,7 @@ struct cache {
 		unsigned history_era; /* the zxids of earlier eras count another history */
 		unsigned kept_round;  /* the last_known of an earlier round needs a resumed cache */
 		unsigned resumable_round; /* the cache has heard of all changes since this round */
-		bool is_resumed; /* also of those before this connection, or the one that was lost */
+		bool is_resumed; /* also of those before this connection, or the lost one */
 	} eras;
 
 	/* What a zkfsd has said of changes without events. */
@@ -118,8 +120,6 @@ void cache_free(struct cache *cache);
 /* Take the next output, or the next of one kind; or NULL. */
 struct cache_output *cache_next(struct cache *cache);
 struct cache_output *cache_next_of(struct cache *cache, enum cache_output_kind kind);
-/* No output is left. Drop what one reply has brought only for its waiters. False: none did. */
-bool cache_settle(struct cache *cache);
 
 /* Each output that was taken is given back once: a request with its reply or a positive errno. */
 void cache_finish(struct cache *cache, struct cache_output *output);
@@ -278,7 +278,7 @@ void znode_probe_limits(struct cache *cache);
 /* Return whether a refusal of its list still held at the last reply about the znode. */
 bool znode_is_unlistable(const struct znode *znode);
 
-/* ---- shown.c: file or directory ---- */
+/* ---- type.c: file or directory ---- */
 
 /*
  * Whether the znode is shown as a directory: it has children other than lock contenders

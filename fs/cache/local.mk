@@ -16,7 +16,7 @@ fs_libfs_a_SOURCES += \
 	%D%/output.c %D%/output.h \
 	%D%/proof.c \
 	%D%/root.c %D%/root.h \
-	%D%/shown.c \
 	%D%/step.c \
 	%D%/trust.c \
+	%D%/type.c \
 	%D%/znode.h

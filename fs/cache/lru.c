@@ -26,7 +26,7 @@ void lru_recount_pinned(struct cache *cache, struct znode *znode)
 void lru_recount(struct cache *cache, struct znode *znode)
 {
 	size_t size = mem_cost(sizeof(*znode)) + mem_cost(strlen(znode->path) + 1) +
-		      2 * MAP_BUCKET_COST + mem_cost(0) / 2;
+		      (size_t)2 * MAP_BUCKET_COST + mem_cost(0) / 2;
 
 	if (znode->value)
 		size += mem_cost(sizeof(*znode->value));

@@ -16,7 +16,7 @@ enum cache_output_kind {
 	CACHE_HELD,     /* with one-shot watches: the kernel begins to hold the znode's node */
 	CACHE_SEEN,     /* the reply to a question for a Stat is stored */
 	CACHE_ANSWER,   /* run then */
-	CACHE_SETTLED,  /* internal: the reply waits for cache_settle */
+	CACHE_SETTLED,  /* its waiters have run; cache_finish drops what no watch covers */
 	CACHE_OUTPUT_KINDS,
 };
 

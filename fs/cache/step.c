@@ -37,24 +37,17 @@ struct cache_output *cache_next(struct cache *cache)
 {
 	struct cache_output *output = NULL;
 
-	for (int kind = 0; !output && kind < CACHE_SETTLED; kind++)
+	for (int kind = 0; !output && kind < CACHE_OUTPUT_KINDS; kind++)
 		output = cache_next_of(cache, (enum cache_output_kind)kind);
 	return output;
-}
-
-bool cache_settle(struct cache *cache)
-{
-	struct cache_output *seen = cache_next_of(cache, CACHE_SETTLED);
-
-	if (seen)
-		ask_settle(cache, seen);
-	return seen != NULL;
 }
 
 void cache_finish(struct cache *cache, struct cache_output *output)
 {
 	if (output->kind == CACHE_SEEN)
 		ask_answer(cache, output);
+	else if (output->kind == CACHE_SETTLED)
+		ask_settle(cache, output);
 	else
 		output_free(cache, output);
 }
@@ -144,9 +137,7 @@ struct cache *cache_new(const struct fs_options *options, const char *root_path)
 
 static void free_outputs(struct cache *cache, struct list *outputs)
 {
-	list_for_each_safe (outputs, at) {
-		struct cache_output *output = list_item(at, struct cache_output, link);
-
+	list_for_each_item_safe (outputs, struct cache_output, output) {
 		output->znode = NULL;
 		output_free(cache, output);
 	}

@@ -13,8 +13,8 @@
  *
  *  - A reply makes a part known: ZooKeeper sends the event of every earlier change before a reply
  *    that shows it.
- *  - A watch event makes it unknown, as does the loss of the connection, or a third of the session
- *    timeout without a byte from the server. A part is known again if the server says after a
+ *  - A watch event makes it unknown, as does the loss of the connection, or the server's silence
+ *    (SILENCE_SHARE in fs/base/times.h). A part is known again if the server says after a
  *    reconnection that it has not changed (era.c).
  *  - A part that no watch covers (no READ permission; before the watch is set) is known only during
  *    the answers to the reply that brought it.
@@ -80,7 +80,7 @@ struct znode {
 		bool is_known;    /* it is that of the newest Stat */
 		bool is_doubted;  /* it is asked for again although it is known */
 		bool is_refused;  /* the session may not read it: list is empty */
-		bool awaits_stat; /* a refusal has no Stat, so the next one says what it holds for */
+		bool awaits_stat; /* a refusal has no Stat, so it holds for the next one */
 		int32_t aversion;
 		zxid_t czxid;
 		uint64_t serial; /* A later answer has a higher one: see acl_count. */
@@ -155,7 +155,7 @@ struct znode {
 	/* What the next reply is compared with, and tells watchers of. */
 	struct {                             /* owner: fs/events/change_one_shot.c */
 		struct announced *announced; /* or NULL; it is freed with the entry */
-		zxid_t changed_after; /* a value is newer if its mzxid is above this; 0: not asked */
+		zxid_t changed_after; /* a value with a higher mzxid is newer; 0: not asked */
 		bool changed;         /* an event has told of a newer value */
 	} watchers;
 };

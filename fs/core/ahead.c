@@ -9,7 +9,6 @@
 #include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "src/base/mem.h"
-#include "src/client/client.h"
 #include "src/zk/path.h"
 
 enum {
@@ -252,8 +251,7 @@ static void guess_value(struct fs *fs, struct bytes path)
 
 	if (!fs->session.is_live || fs->ahead.unused_size >= UNUSED_SIZE_MAX)
 		return;
-	/* Of a znode that was seen before, only a value that was read and has changed is fetched.
-	 */
+	/* Of a known znode, only a value that was read and has changed is fetched. */
 	if (!is_new && (!znode->value || (znode->known & ZNODE_DATA) || !is_worth_reading(znode)))
 		return;
 	znode_get(fs, path, ZNODE_DATA, on_guessed, fs);

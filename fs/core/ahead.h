@@ -33,9 +33,8 @@ struct ahead {
 	bool has_several_lists; /* the walk has opened more than one stream */
 	unsigned credit;
 	unsigned value_steps; /* for this many more steps, files are expected to be opened */
-	unsigned
-		lookup_dirs; /* in this many more directories, names are expected to be looked up */
-	size_t unused_size;  /* of values that lookups have fetched in vain */
+	unsigned lookup_dirs; /* in this many more directories, lookups are expected */
+	size_t unused_size;   /* of values that lookups have fetched in vain */
 	/* The window that is being filled: */
 	struct znode *first; /* where it begins; in use. NULL: none */
 	unsigned window;

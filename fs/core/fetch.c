@@ -1,4 +1,3 @@
-#include "fs/core/fetch.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -132,9 +132,7 @@ void fresh_init(struct fs *fs)
 
 void fresh_release(struct fs *fs)
 {
-	list_for_each_safe (&fs->fresh.answers, at) {
-		struct waiting_answer *answer = list_item(at, struct waiting_answer, link);
-
+	list_for_each_item_safe (&fs->fresh.answers, struct waiting_answer, answer) {
 		uv_sleep((unsigned)msec_max(0, answer->until_ms - fresh_now_ms()));
 		give(answer);
 	}

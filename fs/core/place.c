@@ -8,7 +8,6 @@
 #include "fs/core/fs.h"
 #include "fs/inode/zkfs_dir.h"
 #include "src/base/assert.h"
-#include "src/base/buf.h"
 #include "src/base/mem.h"
 #include "src/zk/path.h"
 

@@ -9,7 +9,6 @@
 #include "fs/events/readers.h"
 #include "fs/request/credentials.h"
 #include "src/base/mem.h"
-#include "src/zk/code.h"
 #include "src/zk/path.h"
 
 enum { LINE_SIZE_MAX = 4096 };
@@ -217,9 +216,7 @@ static void work(struct audience *audience)
 	if (audience->is_working)
 		return;
 	audience->is_working = true;
-	list_for_each_safe (&audience->lines, at) {
-		struct line *line = list_item(at, struct line, link);
-
+	list_for_each_item_safe (&audience->lines, struct line, line) {
 		if (!decide(audience, line))
 			break;
 		pass_on(audience, line);
@@ -303,6 +300,6 @@ void audience_free(struct audience *audience)
 	audience->is_freed = true;
 	if (audience->is_asking)
 		return;
-	credentials_free(audience->credentials);
+	free(audience->credentials);
 	free(audience);
 }

@@ -15,7 +15,6 @@
 #include "fs/events/moves.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
-#include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
@@ -87,9 +86,7 @@ static void drop_own_event(struct fs *fs, struct own *own, enum zk_event_type ki
 static void drop_differences(struct fs *fs, struct own *own, enum zk_event_type kind,
 			     struct bytes path)
 {
-	list_for_each_safe (&own->held, at) {
-		struct held_event *held = list_item(at, struct held_event, link);
-
+	list_for_each_item_safe (&own->held, struct held_event, held) {
 		if (held->is_difference && held_event_is(held, kind, path))
 			held_free(fs, held);
 	}
@@ -351,8 +348,7 @@ static void take_stat(struct fs *fs, struct znode *znode)
 	struct bytes path = bytes_of_text(znode->path);
 
 	compare_answered(fs->events.compare, znode);
-	/* No event reports a root that returns during a disconnection, or is unreadable at first.
-	 */
+	/* No event reports a root that returns during an outage, or is unreadable at first. */
 	if (fs->events.root_is_missing && fs_is_root(fs, path) && !root_is_link(fs->cache, znode))
 		change_raise(fs, ZK_EVENT_NODE_CREATED, path, NULL);
 	if (root_may_be_link(fs->cache, path) && znode->acl.is_known)

@@ -22,8 +22,7 @@ struct change {
 	struct map own; /* struct own, by path */
 	struct moves *moves;
 	uint64_t notice_count;
-	uint64_t
-		target_hash; /* of the last notice, while the events may be those of its mv; or 0 */
+	uint64_t target_hash; /* of the last notice, while events may be those of its mv; or 0 */
 	bool is_target_raised;
 	unsigned awaited_count; /* of the type checks in flight that a sync waits for */
 };

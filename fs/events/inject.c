@@ -37,9 +37,7 @@ static bool is_at(const struct inject *inject, const struct node *node)
 	list_for_each (&inject->commands.turns, at) {
 		struct queue *queue = list_item(at, struct queue, turn);
 
-		list_for_each (&queue->commands, link) {
-			struct command *command = list_item(link, struct command, link);
-
+		list_for_each_item (&queue->commands, struct command, command) {
 			if (command->kind != COMMAND_REVEAL)
 				break; /* reveals are first */
 			if (command->node == node)

@@ -8,7 +8,6 @@
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "src/base/mem.h"
-#include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"

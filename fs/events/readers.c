@@ -69,9 +69,7 @@ void readers_read(struct readers *readers, struct request *request, const struct
 
 void readers_wake(struct readers *readers, bool wakes_poll, readers_answer_fn answer, void *data)
 {
-	list_for_each_safe (&readers->waiting, at) {
-		struct waiting *waiting = list_item(at, struct waiting, link);
-
+	list_for_each_item_safe (&readers->waiting, struct waiting, waiting) {
 		if (answer(data, &waiting->reading))
 			waiting_free(waiting);
 	}

@@ -54,7 +54,7 @@ static void create_unborn(struct opening *opening)
 	birth_move(&opening->birth, &file->birth);
 	if (!opening->is_data)
 		opening->node->attrs = file->birth.attrs;
-	credentials_free(file->maker);
+	free(file->maker);
 	file->maker = opening->credentials;
 	opening->credentials = NULL;
 	opening->origin = HANDLE_CREATES;

@@ -13,7 +13,6 @@
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
 #include "fs/file/refresh.h"
-#include "fs/file/settle.h"
 #include "fs/file/sync.h"
 #include "fs/file/temporary.h"
 #include "src/base/mem.h"

@@ -1,6 +1,8 @@
 #ifndef FS_FILE_H
 #define FS_FILE_H
 
+#include "fs/base/join.h"
+#include "fs/file/policy.h"
 #include "fs/request/request.h"
 
 struct birth;
@@ -107,6 +109,9 @@ bool file_settle_touched(struct node *node, const struct viewer *caller, file_th
 			 void *data);
 /* Settle all unborn files of a directory. */
 void file_settle_dir(struct node *dir, file_then_fn then, void *data);
+/* Let each draft of the file react to an event that the thread has caused. then may be NULL. */
+void file_react(struct file *file, enum policy_event event, pid_t thread, file_then_fn then,
+		void *data);
 
 /*
  * The node was unlinked through this mount. Who has it open reads and writes on, in

@@ -125,7 +125,7 @@ static void file_free(struct file *file)
 	file_leave(file, NULL);
 	value_keep_open(&file->paged, NULL, &file->fs->budget.open_size);
 	birth_release(&file->birth);
-	credentials_free(file->maker);
+	free(file->maker);
 	node_drop(file->fs->nodes, file->node);
 	free(file);
 }

@@ -42,8 +42,7 @@ struct files {
 	struct admission *admission;     /* fs/file/admit.h */
 	const char *callers_fault;       /* what /proc fails to tell of writers; NULL: nothing */
 	pid_t last_opener;               /* the process of the latest open; or 0 */
-	struct list
-		released; /* struct handle: the kernel has released it, and it is being committed */
+	struct list released;  /* struct handle: the kernel has released it during a commit */
 	struct list blocked;   /* struct file: its next commit waits for one of those */
 	uint64_t queued_count; /* of commits, ever */
 	struct heap idle;      /* struct handle, by the time of its next commit or retry */

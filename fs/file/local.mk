@@ -20,7 +20,7 @@ fs_libfs_a_SOURCES += \
 	%D%/policy.c %D%/policy.h \
 	%D%/refresh.c %D%/refresh.h \
 	%D%/rescue.c %D%/rescue.h \
-	%D%/settle.c %D%/settle.h \
+	%D%/settle.c \
 	%D%/sync.c %D%/sync.h \
 	%D%/temporary.c %D%/temporary.h \
 	%D%/tether.c %D%/tether.h \

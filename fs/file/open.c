@@ -19,7 +19,6 @@
 #include "fs/file/commit.h"
 #include "fs/file/due.h"
 #include "fs/file/fence.h"
-#include "fs/file/settle.h"
 #include "fs/host/call.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -64,7 +63,7 @@ void opening_free(struct opening *opening)
 	node_drop(fs->nodes, opening->dir);
 	value_drop(opening->value);
 	birth_release(&opening->birth);
-	credentials_free(opening->credentials);
+	free(opening->credentials);
 	free(opening->shown);
 	free(opening->path);
 	request_drop(opening->request);

@@ -7,6 +7,8 @@
 /*
  * The commit policy: one table that decides when the draft of a handle is committed. Pure.
  *
+ * O_SYNC is an event of file.c, and the timer of commit= is set in commit.c.
+ *
  * Its inputs are an event and a set of facts. Its aim is that a value is stored whole or not at
  * all, and is on the server when the program that wrote it has closed it. When in doubt, a late
  * value is better than half of one: the kernel's RELEASE always comes.

@@ -10,7 +10,6 @@
 #include <unistd.h>
 #include <uv.h>
 
-#include "fs/base/each.h"
 #include "src/base/assert.h"
 #include "src/base/disk.h"
 #include "src/base/log.h"

@@ -1,5 +1,4 @@
-#include "fs/file/settle.h"
-
+/* Settling: committing all that is uncommitted of some files, before something else is done. */
 #include <stdlib.h>
 
 #include "fs/file/commit.h"

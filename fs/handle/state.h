@@ -1,7 +1,6 @@
 #ifndef FS_STATE_H
 #define FS_STATE_H
 
-#include "fs/base/each.h"
 #include "fs/core/checks.h"
 #include "fs/handle/commit_state.h"
 #include "fs/handle/content.h"

@@ -118,8 +118,7 @@ struct node {
 
 	struct {                         /* owner: fs/events */
 		struct list retype_link; /* in node_table.changed or node_table.to_check */
-		struct queue
-			*queue; /* of the commands that wait in it (fs/events/command.h); or NULL */
+		struct queue *queue;     /* of the commands that wait in it; or NULL */
 		/* For the next five, see fs/events/former.h. */
 		struct list former_link; /* in former_of->formers */
 		struct znode *former_of; /* in use; NULL: its changes are not raised on this node */
@@ -149,7 +148,7 @@ struct node {
 		unsigned move_count;   /* by own renames */
 		bool is_unlinked;      /* through this mount, so the kernel has dropped its name */
 		bool is_misplaced;     /* the kernel has it under another file's name */
-		/* The kernel has found it in .ephemeral. An OPEN does not say which name was used. */
+		/* The kernel has found it in .ephemeral. An OPEN does not tell the name. */
 		bool is_claimed;
 	} names;
 };
@@ -184,7 +183,7 @@ struct node_table {
 	struct list changed;   /* the nodes whose type a reported change may have outdated */
 	struct list to_check;  /* those of them that a sync waits for */
 	uint64_t nodeid_next;
-	msec_t named_until_ms; /* the kernel may have names from a lease until then (fresh_now_ms) */
+	msec_t named_until_ms;       /* the fresh_now_ms until which the kernel may have names */
 	struct forgotten *forgotten; /* the table of fs/inode/forgotten.h; or NULL */
 	/* The outputs, for fs/events/compare.h: */
 	struct list detach_records; /* of live nodes */

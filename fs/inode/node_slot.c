@@ -111,7 +111,7 @@ void node_add_record(struct list *records, const struct node_slot *slot, zxid_t 
 
 	*record = (struct node_record){
 		.nodeid = node_slot_id(slot), .czxid = czxid, .mzxid = mzxid, .is_dir = is_dir};
-	memcpy(record->path, path.data, bytes_size(path));
+	memcpy(record->path, path.data, bytes_size(path)); /* NOLINT(*NonNullParamChecker) */
 	list_init(&record->link);
 	list_append(records, &record->link);
 }

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/file/file.h"

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 
-#include "fs/base/each.h"
 #include "fs/request/timer.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"

@@ -12,7 +12,6 @@
 #include "fs/file/commit.h"
 #include "fs/file/fence.h"
 #include "fs/file/outage.h"
-#include "fs/file/settle.h"
 #include "fs/file/temporary.h"
 #include "fs/lock/lock_impl.h"
 #include "fs/request/timer.h"

@@ -24,7 +24,7 @@
  *     Until the mount hears of the loss, the server refuses them (fs/core/checks.h).
  *  5. Taking a lock that the owner has already asks the ensemble whether it still has it.
  *  6. A lock is leased once its holder has asked how long it is certainly held. The mount keeps
- *     that promise: it doesn't remove the file, and doesn't close the session (fs/session/ending.h).
+ *     that promise: it neither removes the file nor closes the session (fs/session/ending.h).
  */
 
 /*

@@ -76,7 +76,7 @@ static bool caller_loses_access(const struct query *query, const struct attrs *n
 	for (int want = X_OK; want <= R_OK; want <<= 1)
 		loses |= credentials_permit(credentials, &query->attrs, ATTRS_DIR, want) &&
 			 !credentials_permit(credentials, now, ATTRS_DIR, want);
-	credentials_free(credentials);
+	free(credentials);
 	return loses;
 }
 

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/names/gone.h"

@@ -226,7 +226,8 @@ static void on_multi(struct request *request, const struct zk_reply *reply, void
 	if (renaming->target == TARGET_EXPOSED)
 		change_own_end(fs, ZK_EVENT_NODE_DELETED, to_path(renaming), false);
 	renaming->losses = reply->outcome == ZK_OUTCOME_REPLIED ? 0 : reply->losses;
-	if (is_target_replaced(renaming, code, at) && renaming->target_tries++ < TARGET_TRIES_MAX) {
+	if (is_target_replaced(renaming, code, at) && renaming->target_tries < TARGET_TRIES_MAX) {
+		renaming->target_tries++;
 		error = RENAME_AGAIN;
 	} else if (reply->outcome == ZK_OUTCOME_REPLIED && at < renaming->target_at) {
 		renaming->omits_notice = true; /* a quota may forbid the notice */

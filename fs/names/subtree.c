@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/base/protect.h"
 #include "fs/base/reply.h"

@@ -204,7 +204,7 @@ static void op_end(struct op *op)
 	buf_release(&op->value);
 	free(op->name);
 	free(op->text);
-	credentials_free(op->credentials);
+	free(op->credentials);
 	free(op);
 }
 

@@ -7,7 +7,7 @@
  * Where .zkfs/stale gets a znode from. It never uses the cache of the present.
  *
  *  1. The mount's session answers, after a sync.
- *  2. While a node is cut off from its quorum (fs/session/stale.h), its own server answers instead. That
+ *  2. While a node reaches no quorum (fs/session/stale.h), its own server answers instead. That
  *     takes a standby session which serves nothing else, so no other path shows old data.
  *  3. Any other mount with the option stale uses the standby session of that option.
  */

@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/each.h"
 #include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/past/ask.h"

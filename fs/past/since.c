@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "fs/base/each.h"
 #include "fs/base/path_map.h"
 #include "fs/events/event_line.h"
 #include "fs/events/readers.h"
@@ -319,7 +318,7 @@ static void since_free(struct since *since)
 	drop_page(since);
 	free(since->judging);
 	buf_release(&since->text);
-	credentials_free(since->credentials);
+	free(since->credentials);
 	free(since);
 }
 

@@ -39,7 +39,7 @@ static struct old *znode_of(struct old *old)
 static void end(struct visit *visit, int error)
 {
 	visit->then(visit->request, visit->old, visit->data, error);
-	credentials_free(visit->credentials);
+	free(visit->credentials);
 	old_drop(visit->old, 1);
 	request_drop(visit->request);
 	free(visit);

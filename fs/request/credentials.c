@@ -42,11 +42,6 @@ struct caller_credentials *credentials_new(const struct request *request)
 	return credentials;
 }
 
-void credentials_free(struct caller_credentials *credentials)
-{
-	free(credentials);
-}
-
 static bool is_in_group(const struct caller_credentials *credentials, gid_t group)
 {
 	for (int i = 0; i < credentials->group_count; i++) {

@@ -16,7 +16,6 @@ struct caller_credentials;
 
 /* The credentials of the caller of a request, which the caller of this function frees. */
 struct caller_credentials *credentials_new(const struct request *request);
-void credentials_free(struct caller_credentials *credentials);
 
 /* Whether the stored attributes permit all of want: R_OK, W_OK and X_OK. */
 bool credentials_permit(const struct caller_credentials *credentials, const struct attrs *stored,

@@ -4,8 +4,8 @@
 #include "src/base/bytes.h"
 
 /*
- * The trace of one FUSE request, at the log level debug. fs->requests.trace owns it from the request's
- * arrival until request_begin takes it. A handler that refuses a request without a struct
+ * The trace of one FUSE request, at the log level debug. fs->requests.trace owns it from the
+ * request's arrival until request_begin takes it. A handler that refuses a request without a struct
  * request ends fs->requests.trace itself. At other levels the pointers are NULL.
  */
 struct trace;

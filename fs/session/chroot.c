@@ -6,10 +6,8 @@
 #include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/cache/root.h"
-#include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
-#include "src/client/client.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 

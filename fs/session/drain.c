@@ -13,7 +13,7 @@ static void take(struct fs *fs, const struct cache_output *output)
 				    output->znode);
 	else if (output->kind == CACHE_WARNING)
 		log_warn(output->warning.area, "%s", output->warning.text);
-	else
+	else if (output->kind != CACHE_SETTLED)
 		change_take_output(fs, output);
 }
 
@@ -34,7 +34,7 @@ static bool take_next(struct fs *fs)
 		take(fs, output);
 		cache_finish(fs_cache(fs), output);
 	} else {
-		return cache_settle(fs_cache(fs));
+		return false;
 	}
 	return true;
 }

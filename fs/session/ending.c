@@ -5,7 +5,6 @@
 #include "fs/core/inval.h"
 #include "fs/file/commit.h"
 #include "fs/file/outage.h"
-#include "fs/file/settle.h"
 #include "fs/file/temporary.h"
 #include "fs/host/mountpoint.h"
 #include "fs/host/signals.h"

@@ -2,7 +2,6 @@
 #define FS_FAILOVER_H
 
 #include "fs/core/fs.h"
-#include "src/client/client.h"
 
 /*
  * A mount that holds a lock leaves a silent server in time for the holder to keep it.

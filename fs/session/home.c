@@ -1,7 +1,6 @@
 #include "fs/session/home.h"
 
 #include "fs/base/reply.h"
-#include "fs/events/change.h"
 #include "fs/events/compare.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -149,8 +148,10 @@ static void pass_on_events(struct home *home)
 			return;
 		event.type = record.type;
 		event.path = record.path;
-		if (event.zxid > home->left_zxid)
-			home->mount.on_event(&event, home->mount.data);
+		if (event.zxid <= home->left_zxid)
+			continue;
+		home->mount.on_event(&event, home->mount.data);
+		home->mount.after_each(home->mount.data);
 	}
 }
 

@@ -2,7 +2,6 @@
 #define FS_HOME_H
 
 #include "fs/core/fs.h"
-#include "src/client/client.h"
 
 /*
  * A node's session returns from another member to the node's own server.

@@ -14,7 +14,7 @@ struct refusal;
 struct refusal *refusal_new(struct fs *fs);
 void refusal_free(struct refusal *refusal);
 
-/* Call it when fs->session.is_live has changed. A mounted mount logs one refusal for each outage. */
+/* Call it when fs->session.is_live has changed. Once mounted, it logs one refusal an outage. */
 void refusal_connection_changed(struct refusal *refusal);
 
 /* The refusal that was found since the last connection, with its likely causes; or NULL. */

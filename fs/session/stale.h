@@ -2,7 +2,6 @@
 #define FS_STALE_H
 
 #include "fs/core/fs.h"
-#include "src/client/client.h"
 
 /*
  * The option stale: reads go on while the mount's session has no server.
@@ -13,8 +12,8 @@
  * The mount starts in WAITING, and every state ends when the session has a server. The limit also
  * ends READING.
  *
- * In READING and REFUSING, fs->outage.is_stale is set, and a standby session (src/client/client.h) answers
- * the reads. While that has no server either, the cache answers what it can
+ * In READING and REFUSING, fs->outage.is_stale is set, and a standby session (src/client/client.h)
+ * answers the reads. While that has no server either, the cache answers what it can
  * (fs/cache/cache.h).
  *
  * Members may need syncLimit to notice a silent leader, so a session without a server proves
@@ -37,7 +36,8 @@
  *
  * A node also runs this without the option, for .zkfs/stale (fs/past/latest_ask.h). WAITING
  * then lasts STALE_GRACE_MS, EXPIRED follows it, and no connection is given up. With or without the
- * option, a node sets fs->outage.is_cut_off after WAITING, and while no quorum answers in CONNECTED.
+ * option, a node sets fs->outage.is_cut_off after WAITING, and while no quorum answers in
+ * CONNECTED.
  */
 struct stale;
 

@@ -90,4 +90,22 @@ static inline struct list *list_first(const struct list *list)
 	for (struct list *at = (head)->next, *at##_next = at->next; at != (head);                  \
 	     at = at##_next, at##_next = at->next)
 
+static inline void *list_item_after(const struct list *head, const struct list *at, size_t offset)
+{
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it misses that a freed item was unlinked. */
+	return at->next == head ? NULL : (char *)at->next - offset;
+}
+
+/* list_for_each for the items themselves, which have the member `link`. */
+#define list_for_each_item(head, type, item)                                                       \
+	for (type *item = list_item_after(head, head, offsetof(type, link)); item;                 \
+	     item = list_item_after(head, &item->link, offsetof(type, link)))
+
+/* The loop body may remove the item (and nothing else) from the list. */
+#define list_for_each_item_safe(head, type, item)                                                  \
+	for (type *item = list_item_after(head, head, offsetof(type, link)), *item##_next;         \
+	     item &&                                                                               \
+	     (item##_next = list_item_after(head, &item->link, offsetof(type, link)), true);       \
+	     item = item##_next)
+
 #endif

@@ -86,9 +86,9 @@ static void ask_for_signals(struct job *job, struct job_orders *orders)
 }
 
 /*
- * The mount takes the files that are begun from now on for deliberate last writes (fs/session/ending.h), so
- * even the remaining processes of a command that has exited get SIGTERM as soon as the front has
- * answered. Whoever stops the mount may have sent it already.
+ * The mount takes the files that are begun from now on for deliberate last writes
+ * (fs/session/ending.h), so even the remaining processes of a command that has exited get SIGTERM
+ * as soon as the front has answered. Whoever stops the mount may have sent it already.
  */
 static void take_planned_stop(struct job *job, const struct job_event *event, msec_t now_ms,
 			      struct job_orders *orders)

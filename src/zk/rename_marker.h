@@ -41,8 +41,8 @@ bool rename_marker_is_shown_by_new(const struct zk_stat *stat);
 
 /*
  * A notice is the same kind of child, with the number 2147483646. It reports that the stored
- * attributes of a znode have changed (fs/modes/attr_store.h), and has the hash of that znode's path.
- * Its parent is that znode or, where that is not possible, the znode's parent.
+ * attributes of a znode have changed (fs/modes/attr_store.h), and has the hash of that znode's
+ * path. Its parent is that znode or, where that is not possible, the znode's parent.
  *
  * NOTICE_OF_REMOVAL in place of the session says that the mode was removed on purpose, so a mount
  * need not keep the znode private.

@@ -120,8 +120,6 @@ SIMULATED = {
         2290, "fs/events/compare_forgotten.c",
         "!map_find(&compare->old_lists, zk_path_parent(path)) &&",
         ""),
-    "own-deletion-stays-cached": Mutation(
-        1652, "fs/events/change.c", "if (own && type == ZK_EVENT_NODE_DELETED)", "if (false)"),
     "stat-misses-type-of-earlier-waiter": Mutation(
         220, "fs/names/attr.c", "!node->attached || !change_is_of_value",
         "node->attached && !change_is_of_value"),

@@ -67,6 +67,7 @@ void inject_deleted_data(struct fs *fs, struct node *dir, struct node *data)
 void inject_modified(struct fs *fs, struct node *node)
 {
 	note("MODIFY", node->path);
+	list_remove(&node->events.retype_link); /* its command checks the type */
 }
 
 void inject_modified_name(struct fs *fs, struct node *dir, struct bytes path)
@@ -128,8 +129,11 @@ void inval_inode(struct fs *fs, uint64_t nodeid)
 {
 }
 
+unsigned fake_mount_inval_count;
+
 void inval_path(struct fs *fs, struct bytes path)
 {
+	fake_mount_inval_count++;
 }
 
 void inval_all_inodes_soon(struct fs *fs)

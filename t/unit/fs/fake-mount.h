@@ -14,6 +14,9 @@ void fake_mount_end(struct fs *fs);
 /* The kernel looks path up, and keeps it. */
 struct node *fake_mount_hold(struct fs *fs, const char *path, enum node_kind kind);
 
+/* How often the kernel was told to drop the attributes of a path. */
+extern unsigned fake_mount_inval_count;
+
 /* The events raised since the last look are these: "MODIFY /d/f, DELETE /d/old". */
 void assert_raised(const char *events);
 

@@ -103,8 +103,7 @@ static struct cache_output *first_request(const char *path)
 
 static void settle(void)
 {
-	assert_null(cache_next(cache));
-	assert_true(cache_settle(cache));
+	cache_finish(cache, next(CACHE_SETTLED));
 }
 
 /* ---- requests that the client refuses ---- */
@@ -209,6 +208,30 @@ static void a_full_client_puts_arming_off_until_the_next_reply(void **state)
 	assert_true(next_request(ASK_EXISTS, "/refused")->request.sets_watch);
 }
 
+static void a_full_client_is_offered_one_arming_question_at_a_time(void **state)
+{
+	struct cache_output *offered;
+
+	znode_arm(cache, bytes_of_text("/a"));
+	cache_take_unsent(cache, next_request(ASK_EXISTS, "/a"), ENOBUFS);
+	znode_arm(cache, bytes_of_text("/b"));
+	offered = next_request(ASK_EXISTS, "/a");
+	assert_null(cache_next(cache));
+	cache_take_unsent(cache, offered, ENOBUFS);
+}
+
+static void a_refused_arming_question_fails_no_waiter_of_another(void **state)
+{
+	int waiter;
+
+	ask("/a", ZNODE_DATA, &waiter);
+	(void)next_request(ASK_ACL, "/a");
+	(void)next_request(ASK_DATA, "/a");
+	znode_arm(cache, bytes_of_text("/a"));
+	cache_take_unsent(cache, next_request(ASK_CHILDREN, "/a"), ENOBUFS);
+	assert_null(cache_next(cache));
+}
+
 /* ---- the order of outputs ---- */
 
 static void a_reply_is_seen_before_its_answers_which_keep_their_order(void **state)
@@ -226,7 +249,7 @@ static void a_reply_is_seen_before_its_answers_which_keep_their_order(void **sta
 	take_answer(&first, 0);
 	take_answer(&second, 0);
 	settle();
-	assert_false(cache_settle(cache));
+	assert_null(cache_next(cache));
 }
 
 static void what_a_waiter_asks_leaves_before_the_next_answer(void **state)
@@ -318,6 +341,8 @@ int main(void)
 		test_one_shot(an_arming_question_that_somebody_waits_for_is_sent_without_its_watch),
 		test(a_full_client_fails_each_waiter_and_leaves_no_entry),
 		test_one_shot(a_full_client_puts_arming_off_until_the_next_reply),
+		test_one_shot(a_full_client_is_offered_one_arming_question_at_a_time),
+		test_one_shot(a_refused_arming_question_fails_no_waiter_of_another),
 		test(a_reply_is_seen_before_its_answers_which_keep_their_order),
 		test(what_a_waiter_asks_leaves_before_the_next_answer),
 		test(an_uncovered_entry_is_known_until_the_cache_settles),

@@ -26,6 +26,17 @@ static void a_difference_is_raised_when_the_own_write_fails(void **state)
 	assert_raised("DELETE /d/old");
 }
 
+static void the_event_of_an_own_deletion_invalidates_before_the_reply(void **state)
+{
+	fake_mount_inval_count = 0;
+	begin_own(ZK_EVENT_NODE_DELETED, "/d/f");
+	change_event(fs, ZK_EVENT_NODE_DELETED, bytes_of_text("/d/f"), fake_znodes_delete("/d/f"));
+	assert_int_equal(fake_mount_inval_count, 1);
+	assert_raised("");
+	change_own_end(fs, ZK_EVENT_NODE_DELETED, bytes_of_text("/d/f"), true);
+	assert_raised("");
+}
+
 static void what_is_made_anew_is_raised_when_the_own_write_fails(void **state)
 {
 	lose_connection();
@@ -370,6 +381,7 @@ int main(void)
 		test(a_missed_end_comes_before_the_events),
 		test(an_own_write_that_succeeds_takes_the_differences_of_its_kind),
 		test(an_own_write_that_succeeds_takes_one_event),
+		test(the_event_of_an_own_deletion_invalidates_before_the_reply),
 		test_one_shot(a_file_that_nobody_looked_up_is_raised_when_its_watch_is_armed_again),
 		test_one_shot(a_write_is_raised_though_the_kernel_forgets_the_file_meanwhile),
 		test_one_shot(a_write_is_raised_though_an_outage_ends_the_question),

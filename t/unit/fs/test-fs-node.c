@@ -38,6 +38,11 @@ bool znode_is_empty_dir(const struct cache *cache, const struct znode *znode)
 	return false;
 }
 
+bool znode_can_be_shown(const struct cache *cache, const struct znode *znode)
+{
+	return true;
+}
+
 bool znode_is_shown_as_dir(const struct cache *cache, const struct znode *znode)
 {
 	return false;

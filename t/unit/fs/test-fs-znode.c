@@ -119,8 +119,8 @@ static void without_read_the_stat_comes_from_exists_and_is_not_kept(void **state
 	struct answer stat, data;
 
 	for (int i = 0; i < 2; i++) {
-		ask(&stat, "/a", ZNODE_STAT);
 		ask(&data, "/a", ZNODE_CHILDREN);
+		ask(&stat, "/a", ZNODE_STAT);
 		reply_error(ZK_OP_GET_CHILDREN2, "/a", ZK_NOAUTH);
 		assert_int_equal(data.error, EACCES);
 		assert_int_equal(stat.count, 0);
@@ -128,6 +128,19 @@ static void without_read_the_stat_comes_from_exists_and_is_not_kept(void **state
 		assert_int_equal(stat.error, 0);
 		assert_int_equal(stat.stat.data_length, 7);
 	}
+}
+
+static void a_refusal_is_not_for_a_reader_that_came_after_the_question(void **state)
+{
+	struct answer early, late;
+
+	ask(&early, "/a", ZNODE_DATA);
+	ask(&late, "/a", ZNODE_DATA);
+	reply_error(ZK_OP_GET_DATA, "/a", ZK_NOAUTH);
+	assert_int_equal(early.error, EACCES);
+	assert_int_equal(late.count, 0);
+	reply_error(ZK_OP_GET_DATA, "/a", ZK_NONODE);
+	assert_int_equal(late.error, ENOENT);
 }
 
 static void an_event_between_question_and_use_makes_it_unknown(void **state)
@@ -537,6 +550,7 @@ int main(void)
 		test(silence_for_a_third_of_the_timeout_ends_trust),
 		test(what_is_not_there_is_asked_again),
 		test(without_read_the_stat_comes_from_exists_and_is_not_kept),
+		test(a_refusal_is_not_for_a_reader_that_came_after_the_question),
 		test(an_event_between_question_and_use_makes_it_unknown),
 		test(no_server_ends_the_wait_and_the_read),
 		test(a_reply_that_does_not_decode_is_an_error),

@@ -90,14 +90,12 @@ static void take_outputs(void)
 {
 	struct cache_output *output;
 
-	do {
-		for (fetch_send(&fs); (output = cache_next(fs.cache)); fetch_send(&fs)) {
-			if (output->kind == CACHE_ANSWER)
-				output->answer.then(output->answer.data, output->answer.code,
-						    output->answer.error, output->znode);
-			cache_finish(fs_cache(&fs), output);
-		}
-	} while (cache_settle(fs_cache(&fs)));
+	for (fetch_send(&fs); (output = cache_next(fs.cache)); fetch_send(&fs)) {
+		if (output->kind == CACHE_ANSWER)
+			output->answer.then(output->answer.data, output->answer.code,
+					    output->answer.error, output->znode);
+		cache_finish(fs_cache(&fs), output);
+	}
 }
 
 static void take(void *data, int32_t code, int error, struct znode *znode)
