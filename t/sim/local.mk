@@ -36,6 +36,7 @@ t_sim_libsim_a_SOURCES = \
 	%D%/check/lease.c \
 	%D%/check/promise.c \
 	%D%/check/strict.c %D%/check/strict.h \
+	%D%/check/sum.c %D%/check/sum.h \
 	%D%/check/tree.c %D%/check/tree.h \
 	%D%/replica/client.c %D%/replica/client.h %D%/replica/client-impl.h \
 	%D%/replica/ensemble.c %D%/replica/ensemble.h \

@@ -8,6 +8,7 @@
 #include "src/base/blob.h"
 #include "src/base/msec.h"
 #include "src/zk/record.h"
+#include "t/sim/check/sum.h"
 #include "t/sim/world/net.h"
 
 /*
@@ -98,6 +99,5 @@ const struct whole_version *whole_check_at(const struct whole_check *check, stru
 size_t whole_check_ephemerals(const struct whole_check *check, struct bytes path, session_id_t id);
 /* Did it ever have data of that hash? */
 bool whole_check_had(const struct whole_check *check, struct bytes path, uint64_t data_hash);
-uint64_t whole_check_hash(struct bytes data);
 
 #endif
