@@ -39,6 +39,13 @@ void assert_raised(const char *events)
 	raised[0] = '\0';
 }
 
+void assert_raised_also(const char *events)
+{
+	(void)drain(&the_fs);
+	assert_non_null(strstr(raised, events));
+	raised[0] = '\0';
+}
+
 void inject_created(struct fs *fs, struct node *dir, struct bytes path)
 {
 	char *text = bytes_dup(path);

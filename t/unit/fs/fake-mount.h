@@ -19,5 +19,7 @@ extern unsigned fake_mount_inval_count;
 
 /* The events raised since the last look are these: "MODIFY /d/f, DELETE /d/old". */
 void assert_raised(const char *events);
+/* The same for some of them. */
+void assert_raised_also(const char *events);
 
 #endif

@@ -1,6 +1,7 @@
 #include "t/unit/fs/fake-znodes.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,11 +18,11 @@
 #include "t/unit/lib/cmocka.h"
 #include "t/unit/lib/records.h"
 
-enum { ZNODES_MAX = 32, BODY_SIZE_MAX = 1 << 16 };
+enum { ZNODES_MAX = 32, PATH_SIZE_MAX = 128, BODY_SIZE_MAX = 1 << 16 };
 
 /* All values are "x". */
 struct fake_znode {
-	char *path; /* owned; NULL: a free place */
+	char path[PATH_SIZE_MAX]; /* empty: a free place */
 	struct zk_stat stat;
 };
 
@@ -35,6 +36,8 @@ struct asked {
 
 static struct fs *fs;
 static struct fake_znode znodes[ZNODES_MAX];
+static struct fake_znode backup[ZNODES_MAX];
+static zxid_t zxid_of_backup;
 static struct list asked;
 static zxid_t zxid_last;
 static zxid_t zxid_seen; /* when the connection was lost */
@@ -48,7 +51,7 @@ static struct zk_changed_znode changed; /* a null path: the question is unknown 
 static struct fake_znode *find(struct bytes path)
 {
 	for (int i = 0; i < ZNODES_MAX; i++)
-		if (znodes[i].path && bytes_equal_text(path, znodes[i].path))
+		if (znodes[i].path[0] && bytes_equal_text(path, znodes[i].path))
 			return &znodes[i];
 	return NULL;
 }
@@ -64,9 +67,9 @@ static struct fake_znode *get(const char *path)
 static struct fake_znode *add(const char *path, zxid_t zxid)
 {
 	for (int i = 0; i < ZNODES_MAX; i++) {
-		if (znodes[i].path)
+		if (znodes[i].path[0])
 			continue;
-		znodes[i].path = mem_strdup(path);
+		assert_true(snprintf(znodes[i].path, PATH_SIZE_MAX, "%s", path) < PATH_SIZE_MAX);
 		znodes[i].stat = (struct zk_stat){
 			.czxid = zxid, .mzxid = zxid, .pzxid = zxid, .data_length = 1};
 		return &znodes[i];
@@ -128,14 +131,25 @@ zxid_t fake_znodes_delete(const char *path)
 
 	(void)zxid_next();
 	note_child(path, -1);
-	free(znode->path);
-	znode->path = NULL;
+	znode->path[0] = '\0';
 	return zxid_last;
 }
 
 struct zk_stat fake_znodes_stat(const char *path)
 {
 	return get(path)->stat;
+}
+
+void fake_znodes_back_up(void)
+{
+	memcpy(backup, znodes, sizeof(znodes));
+	zxid_of_backup = zxid_last;
+}
+
+void fake_znodes_restore(void)
+{
+	memcpy(znodes, backup, sizeof(znodes));
+	zxid_last = zxid_seen = zxid_of_backup;
 }
 
 void fake_znodes_init(struct fs *of)
@@ -151,10 +165,7 @@ void fake_znodes_init(struct fs *of)
 void fake_znodes_release(void)
 {
 	assert_true(list_is_empty(&asked));
-	for (int i = 0; i < ZNODES_MAX; i++) {
-		free(znodes[i].path);
-		znodes[i].path = NULL;
-	}
+	memset(znodes, 0, sizeof(znodes));
 }
 
 /* ---- questions ---- */
@@ -176,7 +187,7 @@ static void write_children(struct buf *buf, const struct fake_znode *znode)
 
 	buf_init(&list, BODY_SIZE_MAX);
 	for (int i = 0; i < ZNODES_MAX; i++) {
-		struct bytes path = znodes[i].path ? bytes_of_text(znodes[i].path) : BYTES_NULL;
+		struct bytes path = znodes[i].path[0] ? bytes_of_text(znodes[i].path) : BYTES_NULL;
 
 		if (bytes_is_null(path) || bytes_equal_text(path, "/") ||
 		    !bytes_equal_text(zk_path_parent(path), znode->path))

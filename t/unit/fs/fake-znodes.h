@@ -24,6 +24,9 @@ zxid_t fake_znodes_delete(const char *path);
 void fake_znodes_begin_multi(void);
 void fake_znodes_end_multi(void);
 struct zk_stat fake_znodes_stat(const char *path);
+/* A restore brings the znodes and the last zxid of the backup back. */
+void fake_znodes_back_up(void);
+void fake_znodes_restore(void);
 
 /* How many questions wait. A getACL counts as a part of the question after it. */
 size_t fake_znodes_asked(void);

@@ -11,6 +11,7 @@ unit_tests += \
 	%D%/test-fs-commit-random \
 	%D%/test-fs-content \
 	%D%/test-fs-holder \
+	%D%/test-fs-home \
 	%D%/test-fs-inject \
 	%D%/test-fs-journal \
 	%D%/test-fs-messages \

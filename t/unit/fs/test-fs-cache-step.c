@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "fs/cache/cache.h"
+#include "src/zk/changed.h"
 #include "src/zk/code.h"
 #include "t/unit/lib/records.h"
 
@@ -232,6 +233,47 @@ static void a_refused_arming_question_fails_no_waiter_of_another(void **state)
 	assert_null(cache_next(cache));
 }
 
+/* ---- one-shot watches that were lost ---- */
+
+static void a_new_acl_needs_new_watches(void **state)
+{
+	struct bytes path = bytes_of_text("/a");
+	struct cache_output *request;
+
+	(void)znode_use(cache, path);
+	znode_arm(cache, path);
+	reply(next_request(ASK_CHILDREN, "/a"), NULL);
+	cache_finish(cache, next(CACHE_SEEN));
+	request = next_request(ASK_EXISTS, "/a");
+	settle();
+	reply(request, NULL);
+	cache_finish(cache, next(CACHE_SEEN));
+	settle();
+	znode_arm(cache, path);
+	assert_null(cache_next(cache));
+
+	znode_outdate(cache, &(struct zk_changed_znode){.path = path, .kind = ZK_CHANGED_ACL});
+	znode_arm(cache, path);
+	assert_true(next_request(ASK_CHILDREN, "/a")->request.sets_watch);
+}
+
+static void a_list_that_an_outage_ends_is_asked_for_again(void **state)
+{
+	struct cache_output *request;
+
+	znode_refresh(cache, bytes_of_text("/a"), ZNODE_CHILDREN);
+	request = first_request("/a");
+	cache->now.is_live = false;
+	cache_take_reply(cache, request, &(struct zk_reply){.outcome = ZK_OUTCOME_TIMED_OUT});
+	cache_finish(cache, next(CACHE_SEEN));
+	settle();
+	assert_null(cache_next(cache));
+
+	cache->now.is_live = true;
+	znode_arm(cache, bytes_of_text("/b"));
+	assert_true(next_request(ASK_CHILDREN, "/a")->request.sets_watch);
+}
+
 /* ---- the order of outputs ---- */
 
 static void a_reply_is_seen_before_its_answers_which_keep_their_order(void **state)
@@ -343,6 +385,8 @@ int main(void)
 		test_one_shot(a_full_client_puts_arming_off_until_the_next_reply),
 		test_one_shot(a_full_client_is_offered_one_arming_question_at_a_time),
 		test_one_shot(a_refused_arming_question_fails_no_waiter_of_another),
+		test_one_shot(a_new_acl_needs_new_watches),
+		test_one_shot(a_list_that_an_outage_ends_is_asked_for_again),
 		test(a_reply_is_seen_before_its_answers_which_keep_their_order),
 		test(what_a_waiter_asks_leaves_before_the_next_answer),
 		test(an_uncovered_entry_is_known_until_the_cache_settles),

@@ -36,8 +36,10 @@ static struct {
 	uv_poll_t *poll;
 	bool is_answered; /* the notifier has something to say */
 	bool is_busy;
-	bool is_gone;  /* what the server is asked for */
-	char last[64]; /* the last command: dir/name */
+	bool is_gone;         /* what the server is asked for */
+	bool is_dir;          /* the same */
+	struct node *checked; /* the last node whose type was compared with its znode */
+	char last[64];        /* the last command: dir/name */
 	unsigned performed;
 	/* Where is_far, a question waits for round_trip(), and a path is cached from then on. */
 	bool is_far;
@@ -146,6 +148,7 @@ void znode_get_shown(struct fs *fs, struct bytes path, znode_then_fn then, void 
 	char *text = bytes_dup(path);
 	struct znode znode = {.known = ZNODE_STAT, .exists = true, .path = text};
 
+	znode.stat.num_children = world.is_dir;
 	if (!is_cached(text))
 		ask_far(text, then, data);
 	else if (world.is_gone)
@@ -166,6 +169,7 @@ void change_check_type(struct fs *fs, struct node *node)
 
 bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *znode)
 {
+	world.checked = node;
 	return true;
 }
 
@@ -443,6 +447,17 @@ static void change_of_a_file_that_is_gone_is_raised_before_its_end(void **state)
 	performed(3, "a/f");
 }
 
+static void change_of_a_file_that_only_the_mount_holds_checks_its_type(void **state)
+{
+	struct node *f = make(NODE_FILE, "/root/a/f");
+
+	world.is_dir = true;
+	modify(world.a, "/root/a/f");
+	assert_ptr_equal(world.checked, f);
+	assert_int_equal(world.performed, 0);
+	node_drop(world.fs.nodes, f);
+}
+
 static void one_directory_keeps_its_order_though_its_first_is_held_back(void **state)
 {
 	struct node *f = make(NODE_FILE, "/root/a/f");
@@ -622,6 +637,7 @@ int main(void)
 		TEST(changes_of_a_file_that_nobody_looked_up_coalesce_until_one_is_raised),
 		TEST(change_of_a_file_whose_creation_waits_is_shown_by_that),
 		TEST(change_of_a_file_that_is_gone_is_raised_before_its_end),
+		TEST(change_of_a_file_that_only_the_mount_holds_checks_its_type),
 		TEST(one_directory_keeps_its_order_though_its_first_is_held_back),
 		TEST(burst_takes_a_round_trip_for_each_window),
 		TEST(answers_that_the_cache_has_lost_are_asked_again_together),
