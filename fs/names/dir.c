@@ -173,12 +173,12 @@ static void settle_entry(struct stream *stream, struct entry *entry, struct byte
 }
 
 /* As znode_peek_shown. The searches are most of the cost of a long list, and a node saves one. */
-static const struct znode *peek_shown(const struct fs *fs, struct bytes path,
+static const struct znode *peek_shown(struct cache *cache, struct bytes path,
 				      const struct node *node)
 {
 	if (!node)
-		return znode_peek_shown(fs_cache(fs), path);
-	return znode_can_be_shown(fs_cache(fs), node->znode) ? node->znode : NULL;
+		return znode_peek_shown(cache, path);
+	return znode_can_be_shown(cache, node->znode) ? node->znode : NULL;
 }
 
 static void ask_entry(struct stream *stream, size_t index);
@@ -221,12 +221,12 @@ static void ask_entry(struct stream *stream, size_t index)
 	free(path);
 }
 
-static void find_type(struct stream *stream, size_t index, bool may_ask)
+static void find_type(struct stream *stream, struct cache *cache, size_t index, bool may_ask)
 {
 	struct entry *entry = &stream->entries[index];
 	char *path = stream_path_of(stream, bytes_of_text(entry->name));
 	const struct node *node = node_of_path(stream->fs->nodes, bytes_of_text(path));
-	const struct znode *znode = peek_shown(stream->fs, bytes_of_text(path), node);
+	const struct znode *znode = peek_shown(cache, bytes_of_text(path), node);
 
 	if (znode)
 		take_type(stream->fs, entry, bytes_of_text(path), znode, node);
@@ -240,6 +240,7 @@ static void find_type(struct stream *stream, size_t index, bool may_ask)
 /* Ask for all entries that the reader will get, and for as many more as keep the server busy. */
 static void ask_for(struct stream *stream, const struct reader *reader)
 {
+	struct cache *cache = fs_cache(stream->fs);
 	size_t pending = zk_client_pending(client_session(stream->fs->client));
 	bool may_ask = stream->count <= DIR_TYPED_MAX || (reader->is_plus && reader->offset > 0);
 	size_t last = reader->end;
@@ -250,7 +251,7 @@ static void ask_for(struct stream *stream, const struct reader *reader)
 		size_t index = stream->asked++;
 
 		if (stream->entries[index].state == ENTRY_UNKNOWN)
-			find_type(stream, index, may_ask);
+			find_type(stream, cache, index, may_ask);
 	}
 }
 
@@ -294,7 +295,7 @@ static struct node *node_of_entry(const struct stream *stream, const struct read
 		return NULL;
 	path = stream_path_of(stream, bytes_of_text(entry->name));
 	node = node_of_path(fs->nodes, bytes_of_text(path));
-	znode = peek_shown(fs, bytes_of_text(path), node);
+	znode = peek_shown(fs_cache(fs), bytes_of_text(path), node);
 	free(path);
 	if (!znode || (node && (node->file || is_cached_by_kernel(fs, node))))
 		return NULL;
