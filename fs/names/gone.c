@@ -55,9 +55,17 @@ static bool find_call(struct request *request, struct node *node, pause_fn again
 
 /* ---- ESTALE or ENOENT ---- */
 
+/* The kernel keeps the name of an own removal while the answer waits for the leases of others. */
+static bool has_lost_name(const struct fs *fs, const struct node *node)
+{
+	const struct node *dir = node_find(fs->nodes, node->parent_nodeid);
+
+	return node->names.is_unlinked && !(dir && dir->locked.dir && fresh_has_hidden_writes(fs));
+}
+
 static bool is_held(const struct request *request, const struct node *node)
 {
-	return (node->names.is_unlinked && node_is_dir(node)) ||
+	return (node_is_dir(node) && has_lost_name(request->fs, node)) ||
 	       retry_count_refusals(&request->fs->requests.retries, request->caller.thread,
 				    node->nodeid) >= WEIGHT_TRY;
 }
@@ -199,9 +207,9 @@ static bool may_be_retry(const struct request *request)
 				       request->begun_ms - THREAD_DELAY_MS);
 }
 
-static bool may_have_name(const struct node *node)
+static bool may_have_name(const struct fs *fs, const struct node *node)
 {
-	return !node->names.is_unlinked && fresh_now_ms() < node->detached.named_until_ms;
+	return !has_lost_name(fs, node) && fresh_now_ms() < node->detached.named_until_ms;
 }
 
 /* The file had its name during this call, and a second ESTALE would reach the program. */
@@ -226,7 +234,7 @@ void gone_getattr(struct request *request, struct node *node)
 	enum system_call call;
 
 	if (is_held(request, node) || was_just_found(request, node) ||
-	    (is_open_file(node) && !may_have_name(node))) {
+	    (is_open_file(node) && !may_have_name(request->fs, node))) {
 		request_reply_attr(request, node);
 		return;
 	}

@@ -130,6 +130,9 @@ SIMULATED = {
         "(record->czxid == znode->stat.czxid && has_other_type(fs, record, znode));"),
     "empty-root-is-not-compared": Mutation(
         127, "fs/events/compare_names.c", " || compare->has_gone_back;", ";"),
+    "removed-directory-is-shown-by-name": Mutation(
+        3550, "fs/names/gone.c", " && !(dir && dir->locked.dir && fresh_has_hidden_writes(fs))",
+        " && (dir || true)"),
     "forgotten-file-loses-replacement": Mutation(
         313, "fs/events/change_one_shot.c", " || !node_is_dir(node))", ")"),
 }
