@@ -58,8 +58,9 @@ test_expect_success 'a file that is moved while its change is raised leaves its 
 EOT
 
 # While the inode has both names, a write to the old one goes to the target. A watch shows that.
+# With nocto, the lookups before the rename need no answer from the stopped proxy.
 test_expect_success 'a late creation does not give the old name to a file that was replaced during its mv' - <<\EOT
-	start_proxy slow && mount_zkfs s debug "$(cat slow/addr)" &&
+	start_proxy slow && mount_zkfs s debug,nocto "$(cat slow/addr)" &&
 	test_when_finished "umount_zkfs s && stop_proxy slow" &&
 	mkdir s/raced && hold_notifier s &&
 	zk create /raced/first && zk create /raced/from 1 && sync s &&
@@ -121,6 +122,53 @@ test_expect_success 'a late deletion is raised although a file has taken the nam
 	zk create /late/blocker-4 && zk delete /late/was-dir && sync m &&
 	mv -T m/file m/late/was-dir && kill -s CONT "$notifier" && after_a_marker out m/late &&
 	test_grep 'DELETE,ISDIR m/late/was-dir' out.before && test_equal x "$(cat m/late/was-dir)"
+EOT
+
+test_expect_success 'a new file whose directory was replaced has its events in the new one' - <<\EOT
+	dir=m/late/displaced && mkdir $dir &&
+	{
+		zk delete /late/displaced && zk create /late/displaced && sync m &&
+		watch out -e create,delete,modify $dir 4>&- &&
+		echo 1 | dd conv=fsync status=none >&4 &&
+		after_a_marker out $dir && test_grep "CREATE $dir/f" out.before &&
+		unwatch && watch out -e create,delete,modify $dir 4>&- && echo 2 >&4
+	} 4>$dir/f &&
+	after_a_marker out $dir && test_grep "MODIFY $dir/f" out.before &&
+	test_equal '1 2' "$(xargs <$dir/f)"
+EOT
+
+test_expect_success 'such a file can be locked, and renamed while it is open' - <<\EOT
+	dir=m/late/rotated && mkdir $dir &&
+	{
+		zk delete /late/rotated && zk create /late/rotated && sync m &&
+		echo 1 | dd conv=fsync status=none >&4 && flock -n 4 && flock -u 4 &&
+		mv $dir/f $dir/g && echo 2 >&4
+	} 4>$dir/f &&
+	test_equal '1 2' "$(zk get /late/rotated/g | xargs)"
+EOT
+
+test_expect_success 'a file that has left a removed directory raises each write once' - <<\EOT
+	mkdir m/late/left m/late/entered && echo 0 >m/late/left/f &&
+	{
+		mv m/late/left/f m/late/entered && rmdir m/late/left &&
+		watch out -e create,delete,close_write m/late/entered 4>&- &&
+		echo 1 | dd conv=fsync status=none >&4 && after_a_marker out m/late/entered
+	} 4>>m/late/left/f 6<m/late/left &&
+	! grep /f out.before
+EOT
+
+test_expect_success 'so has one whose exclusive creation was in flight meanwhile' - <<\EOT
+	start_proxy slow && mount_zkfs s debug,nocto "$(cat slow/addr)" &&
+	test_when_finished "umount_zkfs s && stop_proxy slow" &&
+	dir=s/late/overtaken && mkdir $dir && : >$dir/first && rm $dir/first && ls $dir &&
+	mkfifo go && kill -s STOP "$(cat slow/pid)" &&
+	{ (set -C && { read -r line <go && echo "$line"; } >$dir/f) & } && writer=$! &&
+	wait_for 10 'grep "CREATE /late/overtaken/f: waits" s.log' &&
+	zk delete /late/overtaken && zk create /late/overtaken && kill -s CONT "$(cat slow/pid)" &&
+	wait_for 10 'zk get /late/overtaken/f' && sync s && watch out -e create,delete,modify $dir &&
+	after_a_marker out $dir && unwatch && watch out -e create,delete,modify $dir &&
+	echo 1 >go && wait "$writer" &&
+	after_a_marker out $dir && test_grep "MODIFY $dir/f" out.before
 EOT
 
 # keeps_its_path DIR: after the events that wait, getcwd(3) and /proc do not call DIR deleted.

@@ -14,7 +14,7 @@ struct znode;
 
 /*
  * Changes that others make. A watch event is taken in three steps: the cache
- * forgets what is no longer true (fs/cache/znode.h), the kernel is told to forget it
+ * drops the outdated parts (fs/cache/znode.h), the kernel is told to drop them
  * too (fs/core/inval.h), and the inotify event that a local change would have raised
  * is raised by repeating the change on the mount (fs/events/inject.h).
  *
@@ -64,7 +64,8 @@ bool change_is_of_value(struct fs *fs, struct node *node, const struct znode *zn
  * Returns whether they were raised.
  */
 bool change_compare_forgotten(struct fs *fs, const struct znode *znode);
-/* Raise a new value of path, for the nodes that stand for it now. */
+/* Raise the creation or a new value of path, for the nodes that stand for it now. */
+void change_raise_created(struct fs *fs, struct bytes path);
 void change_raise_value(struct fs *fs, struct bytes path);
 /* The ACL of path has changed: forget it, and the attributes that the kernel has. */
 void change_invalidate_attrs(struct fs *fs, struct bytes path);

@@ -70,7 +70,7 @@ struct node *node_of_znode(struct fs *fs, const struct znode *znode)
 	return node_get(fs->nodes, kind, path, NULL, znode->stat.czxid);
 }
 
-static void take_created(struct fs *fs, struct bytes path)
+void change_raise_created(struct fs *fs, struct bytes path)
 {
 	struct node *parent;
 
@@ -81,8 +81,8 @@ static void take_created(struct fs *fs, struct bytes path)
 	change_drop_forgotten(fs, path);
 	if (change_is_forgotten_file(fs, zk_path_parent(path)))
 		change_retype_forgotten(fs, zk_path_parent(path));
-	parent = node_of_path_live(fs->nodes, zk_path_parent(path));
-	if (!parent)
+	parent = node_of_path(fs->nodes, zk_path_parent(path));
+	if (!parent || (node_is_dir(parent) && !node_is_live(parent)))
 		return;
 	inval_inode(fs, parent->nodeid);
 	if (node_is_dir(parent))
@@ -384,7 +384,7 @@ void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, str
 		if (fs_is_root(fs, path))
 			take_root(fs, false);
 		else
-			take_created(fs, path);
+			change_raise_created(fs, path);
 		break;
 	case ZK_EVENT_NODE_DELETED:
 		if (fs_is_root(fs, path))
@@ -406,7 +406,7 @@ void change_raise_replacement(struct fs *fs, struct bytes path)
 	compare_told(fs->events.compare, ZK_EVENT_NODE_CREATED, path);
 	former_tell(fs, ZK_EVENT_NODE_DELETED, path);
 	take_deleted(fs, path, node_of_path(fs->nodes, path), true);
-	take_created(fs, path);
+	change_raise_created(fs, path);
 }
 
 /* ---- differences, which wait for own writes as events do ---- */

@@ -518,6 +518,14 @@ static void delete_again(struct fs *fs, const char *path, zxid_t czxid)
 		log_warn("file", "%s: it was unlinked while it was being created, and stays", path);
 }
 
+/* If another client has replaced its directory, the kernel raises its events in the old one. */
+static bool is_displaced(const struct handle *handle)
+{
+	const struct node *dir = node_find(handle->file->fs->nodes, handle->dir_nodeid);
+
+	return dir && dir->kind == NODE_DIR && !dir->attached && !dir->names.is_unlinked;
+}
+
 static void take_success(struct handle *handle, const struct zk_reply *reply, const char *path)
 {
 	struct file *file = handle->file;
@@ -556,8 +564,11 @@ static void take_success(struct handle *handle, const struct zk_reply *reply, co
 	if (is_named)
 		node_move(fs->nodes, file->node, path_bytes, created.stat.czxid);
 	change_own_end_as(fs, own_change(handle), bytes_of_text(path), path_bytes, 0);
+	if (is_create(handle) && is_displaced(handle))
+		change_raise_created(fs, path_bytes);
 	/* An open file may have become a directory, whose .data shows this value. */
-	if ((!file->node->attached || handle->name == HANDLE_ALIASED) && !is_create(handle))
+	if (!is_create(handle) &&
+	    (!file->node->attached || handle->name == HANDLE_ALIASED || is_displaced(handle)))
 		change_raise_value(fs, path_bytes);
 	if (is_named)
 		inject_reveal(fs, file->dir, file->shown, file->node);

@@ -219,6 +219,7 @@ void opening_answer(struct opening *opening, int flags)
 		inval_inode(opening->fs, opening->node->nodeid);
 	}
 	inval_note_lifetime(opening->node, 0); /* a read or a write outdates the kernel's times */
+	handle->dir_nodeid = opening->dir ? opening->dir->nodeid : opening->node->parent_nodeid;
 	if (opening->is_confirmed)
 		handle->name = HANDLE_ALIASED;
 	else if (opening->dir && opening->dir->kind == NODE_MODE)
@@ -306,7 +307,7 @@ static void owner_confirm(struct request *request, const struct node *node, file
 
 /* ---- opening ---- */
 
-/* The kernel looks the name up anew, and creates the file if it is to (fs/inode/retry.h). */
+/* The kernel looks the name up again, and with O_CREAT creates the file (fs/inode/retry.h). */
 void opening_ask_for_retry(struct opening *opening)
 {
 	struct fs *fs = opening->fs;

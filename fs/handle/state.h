@@ -29,7 +29,7 @@ struct file {
 	bool unlinked;         /* through this mount: what is written stays here */
 	struct value *remains; /* unlinked or gone: what it holds, for all its handles; or NULL */
 	struct value *paged;   /* the newest value that went into the page cache; or NULL */
-	bool gone;             /* deleted or made anew elsewhere, or never made */
+	bool gone;             /* deleted or replaced by another client, or never created */
 	bool unverified;       /* the connection was lost: the path may name another znode by now */
 	/* While its node is unborn: */
 	struct list unborn_link; /* in dir->unborn */
@@ -121,7 +121,8 @@ struct handle {
 	bool writable;
 	enum handle_origin origin;
 	enum handle_name name;
-	pid_t opener; /* the process that opened it; 0: not known, or it can't write */
+	uint64_t dir_nodeid; /* where it was opened, or 0 */
+	pid_t opener;        /* the process that opened it; 0: not known, or it can't write */
 	struct viewer viewer;
 	struct held_file held;
 	uint64_t first_owner;  /* the lock owner of its first WRITE or FLUSH; 0: none yet */
@@ -189,7 +190,7 @@ static inline bool handle_has_draft(const struct handle *handle)
 	return handle_is_uncommitted(handle) || handle_is_committing(handle);
 }
 
-/* A twin is another open of the file that /proc shows as it shows this one. */
+/* Two handles of a file are twins if /proc can't tell them apart. */
 static inline bool handle_is_twin(const struct handle *handle, const struct handle *other)
 {
 	return other != handle && !other->released && holder_confuses(&other->held, &handle->held);

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "fs/inode/forgotten.h"
@@ -56,17 +55,12 @@ struct node *node_of_slot(struct node_table *nodes, struct node_slot *slot)
 	return node;
 }
 
-static struct node *find_key(struct node_table *nodes, struct bytes key)
-{
-	return node_of_slot(nodes, slot_of_key(nodes, key));
-}
-
 /* The attached node that a node of this kind would replace, or NULL. */
 static struct node *find_attached(struct node_table *nodes, enum node_kind kind, struct bytes path,
 				  const struct create_mode *mode)
 {
 	char *key = make_key(kind, path, mode);
-	struct node *node = find_key(nodes, bytes_of_text(key));
+	struct node *node = node_of_slot(nodes, slot_of_key(nodes, bytes_of_text(key)));
 
 	free(key);
 	return node;
@@ -243,7 +237,7 @@ struct node *node_of_key(struct node_table *nodes, enum node_kind kind, struct b
 
 struct node *node_of_path(struct node_table *nodes, struct bytes path)
 {
-	return find_key(nodes, path);
+	return node_of_slot(nodes, slot_of_key(nodes, path));
 }
 
 struct node *node_of_path_live(struct node_table *nodes, struct bytes path)
@@ -265,6 +259,7 @@ struct node *node_get(struct node_table *nodes, enum node_kind kind, struct byte
 		      const struct create_mode *mode, zxid_t czxid)
 {
 	struct node *node = find_attached(nodes, kind, path, mode);
+	struct node_slot *parent;
 
 	if (node && contradicts(node, kind, czxid)) {
 		node_detach(nodes, node);
@@ -274,6 +269,12 @@ struct node *node_get(struct node_table *nodes, enum node_kind kind, struct byte
 		return make_node(nodes, nodes->nodeid_next++, kind, path, mode, czxid);
 	if (node->czxid == 0 && !node->open.is_unborn && !node_is_root(node))
 		node->czxid = czxid;
+	/* The directory may have been replaced since the node was attached. */
+	if ((parent = find_parent(nodes, node))) {
+		parent->child_count++;
+		node_leave_parent(nodes, node->parent_nodeid);
+		node->parent_nodeid = node_slot_id(parent);
+	}
 	return node;
 }
 

@@ -73,7 +73,7 @@ struct node_slot {
 struct node {
 	struct node_slot slot;
 	uint64_t nodeid;
-	uint64_t parent_nodeid; /* of its directory when it was attached last; or 0 */
+	uint64_t parent_nodeid; /* of its directory at the last attach or node_get; or 0 */
 	unsigned hold_count;    /* by node_hold */
 	enum node_kind kind;
 	struct create_mode mode; /* NODE_MODE */
@@ -146,7 +146,7 @@ struct node {
 		msec_t listed_ms;      /* NODE_DIR: when a stream of it was opened or read last */
 		unsigned lister_count; /* of those that are not at their ends */
 		unsigned move_count;   /* by own renames */
-		bool is_unlinked;      /* through this mount, so the kernel has dropped its name */
+		bool is_unlinked;      /* through this mount, so the kernel drops its name */
 		bool is_misplaced;     /* the kernel has it under another file's name */
 		/* The kernel has found it in .ephemeral. An OPEN does not tell the name. */
 		bool is_claimed;

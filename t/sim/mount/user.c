@@ -77,21 +77,6 @@ static bool change_name(struct sim_user *user, int path, struct sim_sight *ret_s
 	return vfs_remove(&user->thread, NULL, text, sim_one_in(chance_of(user), 3)) == 0;
 }
 
-/*
- * NEEDSWORK: If a directory is replaced while a file in it is being written, the commit goes into
- * the new directory, but the kernel raises its events in the old one. So the watcher is told.
- */
-static void report_displaced(struct sim_user *user, const struct sim_moment *begun, int path)
-{
-	int dir = sim_path_parent(path);
-	const struct whole_version *version = sim_truth_latest(user->truth, dir);
-
-	if (dir != SIM_ROOT && version &&
-	    (version->stat.czxid > begun->floors[dir] ||
-	     begun->at_us < user->truth->judges_from_us))
-		sim_watcher_scan(user->watcher, path);
-}
-
 /* A change that has returned counts as a read of its result, so no later read may miss it. */
 static void change(struct sim_user *user, int path)
 {
@@ -107,7 +92,6 @@ static void change(struct sim_user *user, int path)
 		has_succeeded = write_file(user, path, &sight);
 		truth->drafts[path].writer_count--;
 		truth->drafts[path].until_us = truth->world->now_us;
-		report_displaced(user, &begun, path);
 	}
 	if (has_succeeded)
 		sim_truth_judge(truth, &begun, path, sight);

@@ -215,6 +215,15 @@ void node_move(struct node_table *nodes, struct node *node, struct bytes path, z
 {
 }
 
+void change_raise_created(struct fs *fs, struct bytes path)
+{
+}
+
+struct node *node_find(struct node_table *nodes, uint64_t nodeid)
+{
+	return NULL;
+}
+
 void change_raise_value(struct fs *fs, struct bytes path)
 {
 }

@@ -1,4 +1,6 @@
 /* What a comparison after a lost connection raises. */
+#include "fs/cache/announced.h"
+#include "fs/events/compare.h"
 #include "t/unit/fs/change-fixture.h"
 
 static void ignore(void *data, int32_t code, int error, struct znode *znode)
@@ -339,6 +341,145 @@ static void an_event_is_remembered_for_one_comparison(void **state)
 	assert_raised("MODIFY /d/f");
 }
 
+/* ---- a restore ---- */
+
+static void restore_and_reconnect(void)
+{
+	lose_connection();
+	fake_znodes_restore();
+	compare_went_back(fs->events.compare);
+	reconnect();
+}
+
+static void create_and_delete(const char *path)
+{
+	fake_znodes_create(path);
+	event(ZK_EVENT_NODE_CREATED, path);
+	fake_znodes_delete(path);
+	event(ZK_EVENT_NODE_DELETED, path);
+}
+
+/* The session could not read the file at first, so only a list shows it. */
+static void create_without_event(const char *path)
+{
+	fake_znodes_create(path);
+	znode_listed_anew(fs_cache(fs), bytes_of_text(path));
+	znode_get(fs, bytes_of_text("/d"), ZNODE_CHILDREN, ignore, NULL);
+	fake_znodes_answer_all();
+}
+
+static void a_deletion_in_the_lost_history_hides_no_later_one(void **state)
+{
+	fake_znodes_back_up();
+	create_and_delete("/d/new");
+	restore_and_reconnect();
+	fake_znodes_answer_all();
+	assert_raised_also("CREATE /d/new, DELETE /d/new");
+
+	create_without_event("/d/new");
+	lose_connection();
+	fake_znodes_delete("/d/new");
+	reconnect();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/new");
+}
+
+static void nor_does_it_hide_the_deletion_by_the_restore(void **state)
+{
+	fake_znodes_back_up();
+	create_and_delete("/d/new");
+	create_without_event("/d/new");
+	assert_raised("CREATE /d/new, DELETE /d/new");
+	restore_and_reconnect();
+	fake_znodes_answer_all();
+	assert_raised_also("DELETE /d/new");
+}
+
+static void a_restored_directory_is_created_although_a_write_comes_first(void **state)
+{
+	fake_znodes_create("/d/dir");
+	fake_znodes_create("/d/dir/child");
+	fake_znodes_back_up();
+	fake_znodes_delete("/d/dir/child");
+	fake_znodes_delete("/d/dir");
+	restore_and_reconnect();
+	fake_znodes_set("/d/dir");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/dir");
+	fake_znodes_answer_all();
+	assert_raised_also("CREATE /d/dir");
+}
+
+/* The name came back while the kernel did not hold its directory, so nothing was raised. */
+static void a_restored_value_is_raised_for_a_name_that_was_created_again(void **state)
+{
+	fake_znodes_back_up();
+	compare_deleted(fs->events.compare, bytes_of_text("/d/old"));
+	restore_and_reconnect();
+	fake_znodes_answer_all();
+	assert_raised_also("MODIFY /d/old");
+}
+
+static void a_restored_value_is_raised_although_a_lookup_comes_first(void **state)
+{
+	struct bytes path = bytes_of_text("/d/old");
+	struct znode *znode = znode_peek(fs_cache(fs), path);
+
+	fake_znodes_back_up();
+	fake_znodes_set("/d/old");
+	event(ZK_EVENT_NODE_DATA_CHANGED, "/d/old");
+	fake_znodes_answer_all();
+	assert_raised("MODIFY /d/old");
+	/* An eviction has taken what was announced of the file. */
+	announced_free(znode->watchers.announced);
+	znode->watchers.announced = NULL;
+	restore_and_reconnect();
+	node_get(fs->nodes, NODE_FILE, path, NULL, fake_znodes_stat("/d/old").czxid)
+		->slot.lookup_count = 1;
+	fake_znodes_answer_all();
+	assert_raised_also("MODIFY /d/old");
+}
+
+/* ---- types ---- */
+
+/* The server names another path, because the event of the child has come before the outage. */
+static void a_type_check_that_an_outage_ends_is_repeated(void **state)
+{
+	fake_znodes_create("/d/f/child");
+	znode_forget(fs_cache(fs), bytes_of_text("/d/f"), ZNODE_ALL);
+	change_check_type(fs, node_of_path(fs->nodes, bytes_of_text("/d/f")));
+	lose_connection();
+	fake_znodes_time_out_all();
+	fake_znodes_name_as_changed("/not/held", 1);
+	reconnect_and_ask();
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/f, CREATE /d/f");
+}
+
+static void a_file_that_only_the_mount_holds_becomes_a_directory_by_a_child(void **state)
+{
+	struct node *file = node_hold(node_of_path(fs->nodes, bytes_of_text("/d/f")));
+
+	node_forget(fs->nodes, file, 1);
+	fake_znodes_create("/d/f/child");
+	event(ZK_EVENT_NODE_CREATED, "/d/f/child");
+	assert_raised("DELETE /d/f, CREATE /d/f");
+	node_drop(fs->nodes, file);
+}
+
+/* ---- one-shot watches ---- */
+
+/* Both lists of the directory have the name, but a listing between them has left it out. */
+static void a_name_that_was_found_missing_is_created_again(void **state)
+{
+	fake_znodes_delete("/d/old");
+	znode_get(fs, bytes_of_text("/d/old"), ZNODE_DATA, ignore, NULL);
+	fake_znodes_answer_oldest();
+	fake_znodes_create("/d/old");
+	event(ZK_EVENT_NODE_CHILDREN_CHANGED, "/d");
+	fake_znodes_answer_all();
+	assert_raised("DELETE /d/old, CREATE /d/old");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -365,6 +506,14 @@ int main(void)
 		test(a_missed_end_is_a_difference_whatever_else_was_told),
 		test(what_is_changed_behind_another_loss_is_a_difference),
 		test(an_event_is_remembered_for_one_comparison),
+		test(a_deletion_in_the_lost_history_hides_no_later_one),
+		test(nor_does_it_hide_the_deletion_by_the_restore),
+		test(a_restored_directory_is_created_although_a_write_comes_first),
+		test(a_type_check_that_an_outage_ends_is_repeated),
+		test(a_file_that_only_the_mount_holds_becomes_a_directory_by_a_child),
+		test_one_shot(a_restored_value_is_raised_for_a_name_that_was_created_again),
+		test_one_shot(a_restored_value_is_raised_although_a_lookup_comes_first),
+		test_one_shot(a_name_that_was_found_missing_is_created_again),
 		test_one_shot(what_changed_while_it_was_away_is_raised),
 		test_one_shot(own_writes_in_the_midst_of_a_comparison_are_no_differences),
 		test_one_shot(own_delete_of_what_is_held_is_no_difference),

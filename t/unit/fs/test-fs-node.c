@@ -464,6 +464,18 @@ static void forgotten_directory_stays_until_its_last_child_goes(void **state)
 	assert_int_equal(fs.nodes->by_id.count, 1);
 }
 
+static void new_directory_takes_over_a_node_that_is_found_in_it(void **state)
+{
+	struct node *old = node_hold(get(NODE_DIR, "/root/d", 5));
+	struct node *file = look_up(NODE_FILE, "/root/d/f", 7);
+	struct node *new = node_hold(get(NODE_DIR, "/root/d", 6));
+
+	assert_ptr_equal(get(NODE_FILE, "/root/d/f", 7), file);
+	assert_int_equal(file->parent_nodeid, new->nodeid);
+	assert_true(node_is_live(new));
+	assert_false(node_is_live(old));
+}
+
 #define test(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -488,6 +500,7 @@ int main(void)
 		test(idle_node_is_small_and_shows_the_same_afterwards),
 		test(only_idle_nodes_are_pruned_and_each_once),
 		test(forgotten_directory_stays_until_its_last_child_goes),
+		test(new_directory_takes_over_a_node_that_is_found_in_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
