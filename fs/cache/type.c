@@ -32,7 +32,7 @@ bool znode_is_empty_dir(const struct cache *cache, const struct znode *znode)
 		return false;
 	if (znode->attrs.has & ATTRS_TYPE)
 		return false;
-	/* What was set to nothing was written to, and an ephemeral can have no children. */
+	/* An empty znode that was written is a file, and an ephemeral can have no children. */
 	return stat->data_length == 0 && stat->num_children == 0 && stat->version == 0 &&
 	       stat->ephemeral_owner == 0 && stat->czxid != znode->local.file_czxid;
 }

@@ -83,8 +83,7 @@ static void on_turn(struct loop_hook *hook)
 	struct fs *fs = list_item(hook, struct fs, fresh.hook);
 	const struct zk_client *session = client_session(fs->client);
 
-	list_for_each_safe (&fs->fresh.answers, at) {
-		struct waiting_answer *answer = list_item(at, struct waiting_answer, link);
+	list_for_each_item_safe (&fs->fresh.answers, struct waiting_answer, answer) {
 		bool has_same_history = answer->older_count == zk_client_older(session)->count;
 		msec_t left_ms = answer->until_ms - fresh_now_ms();
 

@@ -98,12 +98,6 @@ static struct node *held_node(const struct held_event *held)
 	return held->node && strcmp(held->node->path, held->path) == 0 ? held->node : NULL;
 }
 
-static void take_event(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node)
-{
-	compare_told(fs->events.compare, type, path);
-	change_raise(fs, type, path, node);
-}
-
 static void own_end(struct fs *fs, struct own *own)
 {
 	ASSERT(own->in_flight > 0);
@@ -113,10 +107,9 @@ static void own_end(struct fs *fs, struct own *own)
 	for (struct list *at; (at = list_first(&own->held));) {
 		struct held_event *held = list_item(at, struct held_event, link);
 
-		if (held->is_difference)
-			change_raise(fs, held->type, bytes_of_text(held->path), held_node(held));
-		else
-			take_event(fs, held->type, bytes_of_text(held->path), held_node(held));
+		if (!held->is_difference)
+			compare_told(fs->events.compare, held->type, bytes_of_text(held->path));
+		change_raise(fs, held->type, bytes_of_text(held->path), held_node(held));
 		held_free(fs, held);
 	}
 	if (own->differs)
@@ -295,12 +288,14 @@ void change_event(struct fs *fs, enum zk_event_type type, struct bytes path, zxi
 	/* The kernel hears of an own deletion only by its reply, which waits at the barrier. */
 	if (own && type == ZK_EVENT_NODE_DELETED)
 		inval_path(fs, path);
-	if (is_replaced && type == ZK_EVENT_NODE_DELETED)
+	if (is_replaced && type == ZK_EVENT_NODE_DELETED) {
 		change_raise_replacement(fs, path);
-	else if (own && !is_replaced)
+	} else if (own && !is_replaced) {
 		list_append(&own->held, &held_event_new(fs, type, path)->link);
-	else if (!is_replaced)
-		take_event(fs, type, path, node_of_path(fs->nodes, path));
+	} else if (!is_replaced) {
+		compare_told(fs->events.compare, type, path);
+		change_raise(fs, type, path, node_of_path(fs->nodes, path));
+	}
 }
 
 /* ---- a lost connection ---- */

@@ -46,7 +46,7 @@ struct held_event {
 	enum zk_event_type type;
 	bool is_difference;
 	char *path;        /* the own write's, maybe with a sequence behind it */
-	struct node *node; /* what was at path when the event came; held; or NULL */
+	struct node *node; /* the node of path at the time of the event; held; or NULL */
 };
 
 /* NULL where none is in flight. */
@@ -72,7 +72,7 @@ void change_check_forgotten(struct fs *fs, struct bytes path);
 
 /* ---- change_raise.c ---- */
 
-/* node: what was at path when the event, or the difference, came; or NULL. */
+/* node is the one that path had at the time of the event or the difference, or NULL. */
 void change_raise(struct fs *fs, enum zk_event_type type, struct bytes path, struct node *node);
 
 /* The comparison has found what that event would have told. */

@@ -6,7 +6,6 @@
 #include "src/zk/record.h"
 
 struct fs;
-struct node;
 struct znode;
 
 /*

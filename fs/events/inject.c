@@ -55,11 +55,9 @@ void inject_when_done(struct fs *fs, struct node *node, void (*then)(void *data)
 		then(data);
 		return;
 	}
-	flush = mem_zalloc(sizeof(*flush));
+	flush = mem_alloc(sizeof(*flush));
+	*flush = (struct flush){.node = node, .then = then, .data = data};
 	list_init(&flush->link);
-	flush->node = node;
-	flush->then = then;
-	flush->data = data;
 	list_append(&fs->events.inject->flushes, &flush->link);
 }
 
@@ -69,17 +67,13 @@ static void run_flushes(struct inject *inject, const struct node *node)
 	struct list ready;
 
 	list_init(&ready);
-	list_for_each_safe (&inject->flushes, at) {
-		struct flush *flush = list_item(at, struct flush, link);
-
+	list_for_each_item_safe (&inject->flushes, struct flush, flush) {
 		if (node && flush->node != node)
 			continue;
-		list_remove(at);
-		list_append(&ready, at);
+		list_remove(&flush->link);
+		list_append(&ready, &flush->link);
 	}
-	while (!list_is_empty(&ready)) {
-		struct flush *flush = list_item(list_first(&ready), struct flush, link);
-
+	list_for_each_item_safe (&ready, struct flush, flush) {
 		list_remove(&flush->link);
 		flush->then(flush->data);
 		free(flush);

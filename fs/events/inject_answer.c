@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "fs/base/name.h"
-#include "fs/cache/znode.h"
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"

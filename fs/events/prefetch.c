@@ -38,11 +38,6 @@ static bool needs_answer(const struct commands *commands, const struct command *
 	}
 }
 
-static void hold_node(struct command *command, struct node *node)
-{
-	command->node = node_hold(node);
-}
-
 /* A change is raised under its name on the inode that has the name now. */
 static void leave_former(struct fs *fs, struct command *command)
 {
@@ -63,7 +58,7 @@ static void take_modified(struct fs *fs, struct command *command, int32_t code,
 	struct bytes path = bytes_of_text(command->path);
 	struct node *file = node_of_key(fs->nodes, NODE_FILE, path, NULL);
 
-	/* A node that outlives its inode has no record among the forgotten ones. */
+	/* Only the mount holds this node, so the table of forgotten inodes does not list it. */
 	if (!command->node && code == ZK_OK && command->is_dir && file)
 		(void)change_is_of_value(fs, file, znode);
 	if (command->node)
@@ -71,9 +66,9 @@ static void take_modified(struct fs *fs, struct command *command, int32_t code,
 	else if (command->is_dir)
 		command->is_void = true; /* its data is changed in itself */
 	else if (code == ZK_OK)
-		hold_node(command, node_of_znode(fs, znode));
+		command->node = node_hold(node_of_znode(fs, znode));
 	else if (code != ZK_NONODE)
-		hold_node(command, node_new_detached(fs->nodes, NODE_FILE, path));
+		command->node = node_hold(node_new_detached(fs->nodes, NODE_FILE, path));
 }
 
 static bool is_about_inode(const struct command *command)
@@ -102,7 +97,7 @@ static void take_answer(struct fs *fs, struct command *command, int32_t code,
 	else if (command->kind == COMMAND_MODIFIED)
 		take_modified(fs, command, code, znode);
 	else if (command->kind == COMMAND_ATTRS && code == ZK_OK)
-		hold_node(command, node_of_znode(fs, znode));
+		command->node = node_hold(node_of_znode(fs, znode));
 }
 
 /* The cache keeps neither of these answers. Taking them makes no node, so it may come early. */
@@ -212,7 +207,7 @@ static bool may_modify(const struct commands *commands, struct command *command)
 	struct command *end = find_end(commands, command);
 
 	if (!command->node && end)
-		hold_node(command, command_tombstone(commands->fs, end));
+		command->node = node_hold(command_tombstone(commands->fs, end));
 	/* Any other detached node was removed through this mount. */
 	return command->node && (command->node->attached || command->is_unknown ||
 				 (end && command->node == end->node));

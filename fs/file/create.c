@@ -330,7 +330,7 @@ static bool can_be_unborn(const struct opening *opening)
 {
 	const struct create_mode *mode = &opening->mode;
 
-	if (opening->is_mknod || mode->ephemeral || mode->container || mode->ttl_ms != 0)
+	if (opening->is_mknod || name_mode_has_lifetime(mode))
 		return false;
 	return mode->sequential || opening->birth.awaits_commit || !(opening->flags & O_EXCL);
 }

@@ -18,7 +18,7 @@ struct temporary {
 	struct node *node; /* held */
 	uv_timer_t timer;
 	bool is_paused;
-	struct attrs storing;         /* what is under way */
+	struct attrs storing;         /* the attributes in flight */
 	struct list waiters;          /* they wait for that */
 	const struct join *last_join; /* the newest of them, or NULL */
 };

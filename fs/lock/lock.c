@@ -565,7 +565,8 @@ unsigned lock_range_of(off_t start, off_t length)
 	return 0;
 }
 
-struct lock_ranges lock_ranges_set(struct lock_ranges ranges, unsigned range, enum lock_type type)
+/* What an owner has after it has set that range to that type. */
+static struct lock_ranges ranges_set(struct lock_ranges ranges, unsigned range, enum lock_type type)
 {
 	ranges.locked &= ~range;
 	ranges.exclusive &= ~range;
@@ -576,7 +577,8 @@ struct lock_ranges lock_ranges_set(struct lock_ranges ranges, unsigned range, en
 	return ranges;
 }
 
-enum lock_type lock_ranges_type(struct lock_ranges ranges)
+/* The lock of the whole file that stands for them. */
+static enum lock_type ranges_type(struct lock_ranges ranges)
 {
 	if (ranges.exclusive)
 		return LOCK_TYPE_EXCLUSIVE;
@@ -617,7 +619,7 @@ void lock_set(struct request *request, struct fuse_file_info *fi, const struct l
 	struct handle *handle = handle_of(fi);
 	struct lock *held = find_held(handle->file, call->owner);
 	struct lock_ranges before = held ? held->ranges : (struct lock_ranges){0};
-	struct lock_ranges after = lock_ranges_set(before, call->range, call->type);
+	struct lock_ranges after = ranges_set(before, call->range, call->type);
 
 	if (call->type == LOCK_TYPE_NONE)
 		scopes_end_lost(handle, &call->owner);
@@ -627,7 +629,7 @@ void lock_set(struct request *request, struct fuse_file_info *fi, const struct l
 		release(held, request, NULL);
 	} else if (!after.locked) {
 		request_reply_error(request, 0); /* another thread may wait for it, and goes on */
-	} else if (!held || lock_ranges_type(after) != lock_ranges_type(before)) {
+	} else if (!held || ranges_type(after) != ranges_type(before)) {
 		ask(request, handle, call, after);
 	} else {
 		held->ranges = after;

@@ -54,12 +54,6 @@ struct lock_ranges {
 /* The set that fcntl(2) means by start and length; 0 if it can't be locked. */
 unsigned lock_range_of(off_t start, off_t length);
 
-/* What an owner has after it has set that range to that type. */
-struct lock_ranges lock_ranges_set(struct lock_ranges ranges, unsigned range, enum lock_type type);
-
-/* The lock of the whole file that stands for them. */
-enum lock_type lock_ranges_type(struct lock_ranges ranges);
-
 struct lock_owner {
 	bool is_flock;
 	uint64_t id; /* flock: the handle; fcntl: fi->lock_owner */

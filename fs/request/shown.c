@@ -172,8 +172,7 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
 		struct fuse_entry_param *ret_entry)
 {
-	memset(ret_entry, 0, sizeof(*ret_entry));
-	ret_entry->ino = node->nodeid;
+	*ret_entry = (struct fuse_entry_param){.ino = node->nodeid};
 	node_stat(fs, node, viewer, &ret_entry->attr);
 	ret_entry->attr_timeout = node_note_shown(fs, node, &ret_entry->attr);
 	ret_entry->entry_timeout = ret_entry->attr_timeout;

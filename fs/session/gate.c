@@ -165,8 +165,7 @@ static void ask_for_stats(struct gate *gate)
 	struct zk_request last;
 	bool has_asked = false;
 
-	list_for_each (&gate->waiters, at) {
-		struct waiter *waiter = list_item(at, struct waiter, link);
+	list_for_each_item (&gate->waiters, struct waiter, waiter) {
 		struct bytes path = bytes_of_text(waiter->call.node->path);
 
 		waiter->awaits_stat = waiter->need == GATE_NAMES || doubts_permission(fs, waiter);

@@ -1,7 +1,6 @@
 #include "fs/session/stale.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
