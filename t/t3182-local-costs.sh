@@ -36,10 +36,15 @@ test_expect_success 'directories of 1,000 and 100 files' - <<\EOT
 EOT
 
 # A name takes 32 bytes, and 160 with its attributes.
-test_expect_success 'ls -l gets no attributes that the kernel has cached' - <<\EOT
+lists_without_attributes () {
 	stat $(seq -f m/d/f%g 0 999) >first &&
 	traced "$PYTHON" -c 'import os; [entry.stat() for entry in os.scandir("m/d")]' &&
 	test "$(replied_size)" -gt 32000 && test "$(replied_size)" -lt 64000
+}
+
+# The kernel caches attributes only until the read lease ends, which a slow try can outlast.
+test_expect_success 'ls -l gets no attributes that the kernel has cached' - <<\EOT
+	wait_for 60 lists_without_attributes
 EOT
 
 test_expect_success 'it shows a change all the same' - <<\EOT

@@ -82,7 +82,7 @@ test_expect_success 'silent server: other cached names answer at once, for a thi
 	for job in jobs:
 	    job.start()
 	took = []
-	while time.monotonic() < stopped + 0.6:
+	while time.monotonic() < stopped + 0.3:  # Half of the read lease may be over already.
 	    begun = time.monotonic()
 	    os.stat("m1/other/f1")
 	    took.append(time.monotonic() - begun)
