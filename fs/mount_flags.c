@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "fs/events/inject.h"
-#include "fs/events/new_calls.h"
 #include "fs/host/mountpoint.h"
+#include "fs/host/new_calls.h"
 #include "fs/request/trace.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"

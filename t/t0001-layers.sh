@@ -86,7 +86,7 @@ base/
 	stored_name name attrs value reply protect grant join
 host/
 	process helper invalidator call options signals caller_mounts command_line program
-	configured mountpoint service report
+	configured mountpoint service report new_calls
 cache/
 	announced journal output root lru trust name_set acl limit facts entry news proof era ask
 	listing type step
@@ -103,7 +103,7 @@ request/
 events/
 	event_line readers audience old_names
 	command overflow inject_queue change_forgotten path_ring compare_notes compare_forgotten
-	inject_move recall change_raise new_calls reach notifier prefetch turn inject
+	inject_move recall change_raise reach notifier prefetch turn inject
 	change_one_shot compare_path compare_names compare former moves change inject_answer
 	inject_follow
 file/

@@ -21,7 +21,6 @@ fs_libfs_a_SOURCES += \
 	%D%/inject_move.c \
 	%D%/inject_queue.c \
 	%D%/moves.c %D%/moves.h \
-	%D%/new_calls.c %D%/new_calls.h \
 	%D%/notifier.c %D%/notifier.h \
 	%D%/old_names.c \
 	%D%/overflow.c %D%/overflow.h \

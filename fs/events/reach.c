@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/events/new_calls.h"
+#include "fs/host/new_calls.h"
 #include "src/base/mem.h"
 #include "src/base/mount_table.h"
 

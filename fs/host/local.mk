@@ -6,6 +6,7 @@ fs_libfs_a_SOURCES += \
 	%D%/helper.c %D%/helper.h \
 	%D%/invalidator.c %D%/invalidator.h \
 	%D%/mountpoint.c %D%/mountpoint.h \
+	%D%/new_calls.c %D%/new_calls.h \
 	%D%/options.c %D%/options.h \
 	%D%/process.c %D%/process.h \
 	%D%/program.c %D%/program.h \

@@ -1,4 +1,4 @@
-#include "fs/events/new_calls.h"
+#include "fs/host/new_calls.h"
 
 #include <fcntl.h>
 #include <stdint.h>
