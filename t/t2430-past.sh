@@ -162,8 +162,8 @@ test_expect_success 'only the super user sees addresses and ids, and nobody a ha
 	test_grep "by session 0x[0-9a-f]*$" out &&
 	! grep -e 127.0.0.1 -e digest out &&
 	as super log /log/a >out &&
-	test_grep "delete .* from 127.0.0.1 as digest:bob$" out &&
-	test_grep "setData .* from 127.0.0.1 as digest:alice$" out
+	test_grep "delete .* from 127.0.0.1 as digest:bob (claims " out &&
+	test_grep "setData .* from 127.0.0.1 as digest:alice (claims " out
 '
 
 test_expect_success 'log names nothing below a znode that the client may not list' '
@@ -265,7 +265,7 @@ test_expect_success 'history.showAuthors shows them to everybody, also after a r
 	echo history.showAuthors=true >>server/zoo.cfg &&
 	start_zkfsd &&
 	cli log /log/a >out &&
-	test_grep "setData .* from 127.0.0.1 as digest:alice$" out &&
+	test_grep "setData .* from 127.0.0.1 as digest:alice (claims " out &&
 	test_fails_with "was erased" cli get "$at/keys/db"
 '
 

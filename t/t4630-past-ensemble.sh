@@ -28,7 +28,7 @@ test_expect_success 'every member knows the author of a write through any other'
 	do
 		on $member &&
 		as super log /a >out &&
-		sed -n "s/.*setData.* from 127.0.0.1//p" out >actual &&
+		sed -n "s/ (claims .*)$//; s/.*setData.* from 127.0.0.1//p" out >actual &&
 		test_cmp expected actual || return 1
 	done
 '

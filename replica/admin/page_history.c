@@ -57,6 +57,7 @@ static void write_row(const struct zk_past_change *change, struct buf *html)
 		buf_append_text(html, "the server");
 	write_known(html, "from", change->address);
 	write_known(html, "as", change->ids);
+	zk_past_append_claim(html, change); /* It has no character that HTML would interpret. */
 	if (change->session_end != ZK_PAST_NO_SESSION_END)
 		buf_printf(html, " (%s)", zk_past_session_end_text(change->session_end));
 	buf_append_text(html, "\n");

@@ -6,6 +6,7 @@
 
 #include "replica/driver/past_job.h"
 #include "replica/server/author.h"
+#include "src/zk/caller.h"
 #include "src/zk/opcode.h"
 
 enum {
@@ -141,11 +142,17 @@ static void append(struct past_inquiry *inquiry, const struct undo_log_change *f
 		.session_id = found->session_id,
 		.address = BYTES_NULL,
 		.ids = BYTES_NULL,
+		.host = BYTES_NULL,
+		.user = BYTES_NULL,
+		.program = BYTES_NULL,
 		.session_end = session_end_of(found),
 	};
 
-	if (inquiry->job->sees_authors)
+	if (inquiry->job->sees_authors) {
 		author_split(found->author, &change.address, &change.ids);
+		/* The words are empty if it has none. */
+		(void)zk_caller_split(found->caller, &change.host, &change.user, &change.program);
+	}
 	zk_past_change_write(&inquiry->scratch, &change);
 	inquiry->answer.log.changes.count++;
 }

@@ -8,6 +8,7 @@
  *	a session's end		its cause (not in format 1)
  *
  * An ACL has its elements as data and their number as field. An author has the session and a zxid.
+ * The rest of its fields is its caller, which release 1.3.0 neither writes nor reads.
  */
 #include "replica/history/block.h"
 
@@ -16,6 +17,7 @@
 
 #include "replica/crc/crc.h"
 #include "src/base/endian.h"
+#include "src/zk/caller.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
@@ -41,6 +43,9 @@ enum {
 	/* What an entry needs besides its path and data: a kind, three sizes and 21 fields. */
 	ENTRY_OVERHEAD_MAX = 2 + 23 * VARINT_SIZE_MAX,
 };
+
+/* An author has the kind, three sizes, two numbers and its caller. */
+static_assert(3 + 3 * VARINT_SIZE_MAX + ZK_CALLER_SIZE_MAX <= ENTRY_OVERHEAD_MAX);
 
 /* ---- writing ---- */
 
@@ -111,9 +116,10 @@ uint32_t undo_log_block_add_author(struct undo_log_block_writer *writer,
 {
 	uint32_t offset = offset_of_end(writer);
 	uint8_t *fields = begin_entry(writer, UNDO_LOG_ENTRY_AUTHOR, BYTES_NULL, author->bytes);
+	uint8_t *at = put(put(fields, (uint64_t)author->session_id), (uint64_t)author->zxid);
 
-	end_entry(writer, fields,
-		  put(put(fields, (uint64_t)author->session_id), (uint64_t)author->zxid));
+	ASSERT(author->caller.size <= ZK_CALLER_SIZE_MAX);
+	end_entry(writer, fields, put_bytes(at, author->caller));
 	return offset;
 }
 
@@ -341,6 +347,8 @@ int undo_log_entry_read_author(const struct undo_log_entry *entry,
 	ret_author->session_id = (session_id_t)get(&reader);
 	ret_author->zxid = (zxid_t)get(&reader);
 	ret_author->bytes = entry->data;
+	ret_author->caller = bytes_of(
+		reader.at, jute_left(&reader) <= ZK_CALLER_SIZE_MAX ? jute_left(&reader) : 0);
 	return entry->kind == UNDO_LOG_ENTRY_AUTHOR ? reader.error : -EBADMSG;
 }
 

@@ -60,6 +60,7 @@ struct undo_log_author {
 	session_id_t session_id;
 	zxid_t zxid; /* of the transaction that carried the bytes; 0 if they are unknown */
 	struct bytes bytes;
+	struct bytes caller; /* at most ZK_CALLER_SIZE_MAX bytes (src/zk/caller.h) */
 };
 
 /* A change, and the znode before it. A create has no stat and no data, and the new ACL. */

@@ -76,6 +76,7 @@ static void describe(const struct undo_log_record *record, struct undo_log_chang
 		.session_id = record->author.session_id,
 		.author = bytes_size(record->author.bytes) > 0 ? record->author.bytes
 							       : bytes_of("", 0),
+		.caller = record->author.caller,
 	};
 }
 

@@ -31,7 +31,8 @@ static struct undo_log_recorder *recorder_of(struct tree_observer *observer)
 /* A transaction carries its author, or the zxid of an earlier one of its session that did. */
 static struct undo_log_author author_of(const struct txn *txn)
 {
-	return (struct undo_log_author){txn->header.session_id, txn->author_zxid, txn->author};
+	return (struct undo_log_author){txn->header.session_id, txn->author_zxid, txn->author,
+					txn->caller};
 }
 
 static struct known_author *find_author(struct undo_log_recorder *recorder, session_id_t id)
@@ -57,7 +58,7 @@ static void forget_author(struct undo_log_recorder *recorder, struct known_autho
 void undo_log_recorder_add_author(struct undo_log_recorder *recorder,
 				  const struct undo_log_author *author)
 {
-	size_t size = bytes_size(author->bytes);
+	size_t size = bytes_size(author->bytes), caller_size = bytes_size(author->caller);
 	struct known_author *known;
 
 	if (size == 0)
@@ -66,10 +67,13 @@ void undo_log_recorder_add_author(struct undo_log_recorder *recorder,
 	if (recorder->authors.count == AUTHOR_COUNT_MAX)
 		forget_author(recorder,
 			      map_item(map_first(&recorder->authors), struct known_author, entry));
-	known = mem_zalloc(sizeof(*known) + size);
+	known = mem_zalloc(sizeof(*known) + size + caller_size);
 	memcpy(known->bytes, author->bytes.data, size);
+	if (caller_size > 0)
+		memcpy(known->bytes + size, author->caller.data, caller_size);
 	known->author = *author;
 	known->author.bytes = bytes_of(known->bytes, size);
+	known->author.caller = bytes_of(known->bytes + size, caller_size);
 	map_insert(&recorder->authors, &known->entry,
 		   bytes_of(&known->author.session_id, sizeof(session_id_t)));
 }

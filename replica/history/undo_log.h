@@ -198,6 +198,7 @@ struct undo_log_change {
 	struct zk_acls acls; /* before the change, or those of a new znode */
 	session_id_t session_id;
 	struct bytes author; /* as its transaction named it; empty if it is unknown */
+	struct bytes caller; /* likewise (src/zk/caller.h) */
 };
 
 struct undo_log_query {

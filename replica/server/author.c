@@ -5,6 +5,7 @@
 #include "replica/tree/txn.h"
 #include "src/base/mem.h"
 #include "src/base/utf8.h"
+#include "src/zk/caller.h"
 
 enum {
 	SLOT_BITS = 10,
@@ -20,6 +21,7 @@ struct named {
 	zxid_t zxid;
 	msec_t time_ms;
 	struct buf ids;
+	struct buf caller;
 };
 
 /* Sessions that share a slot only cause more names. */
@@ -35,8 +37,10 @@ struct authors *authors_new(const struct auth_rules *rules)
 
 	authors->rules = rules;
 	buf_init(&authors->text, AUTHOR_SIZE_MAX);
-	for (size_t i = 0; i < 1 << SLOT_BITS; i++)
+	for (size_t i = 0; i < 1 << SLOT_BITS; i++) {
 		buf_init(&authors->slots[i].ids, IDS_KEPT_SIZE_MAX);
+		buf_init(&authors->slots[i].caller, SIZE_MAX); /* zk_caller_read bounds it */
+	}
 	return authors;
 }
 
@@ -44,8 +48,10 @@ void authors_free(struct authors *authors)
 {
 	if (!authors)
 		return;
-	for (size_t i = 0; i < 1 << SLOT_BITS; i++)
+	for (size_t i = 0; i < 1 << SLOT_BITS; i++) {
 		buf_release(&authors->slots[i].ids);
+		buf_release(&authors->slots[i].caller);
+	}
 	buf_release(&authors->text);
 	free(authors);
 }
@@ -166,6 +172,7 @@ static bool still_holds(const struct named *named, const struct prep_request *re
 static void remember(struct named *named, const struct prep_request *request)
 {
 	buf_reset(&named->ids);
+	buf_reset(&named->caller);
 	buf_append(&named->ids, request->ids.encoded.data, bytes_size(request->ids.encoded));
 	named->session_id = request->session_id;
 	named->zxid = request->zxid;
@@ -176,13 +183,17 @@ void authors_sign(struct authors *authors, const struct prep_request *request, s
 		  struct buf *txn)
 {
 	struct named *named = slot_of(authors, request->session_id);
+	struct bytes caller = zk_caller_read(request->body);
 	struct txn_header header;
 
 	if (request->ids.count <= 0 || txn->size + TXN_TRAILER_SIZE_MIN > size_max ||
 	    txn_decode_header(buf_bytes(txn), &header) < 0 || header.type == ZK_OP_ERROR)
 		return;
-	if (still_holds(named, request))
+	if (still_holds(named, request) && bytes_equal(buf_bytes(&named->caller), caller)) {
 		txn_append_author_distance(txn, (uint32_t)(request->zxid - named->zxid));
-	else if (txn_append_author(txn, describe(authors, &request->ids), size_max))
+	} else if (txn_append_author(txn, describe(authors, &request->ids), size_max)) {
 		remember(named, request);
+		if (caller.size > 0 && txn_append_caller(txn, caller, size_max))
+			buf_append(&named->caller, caller.data, bytes_size(caller));
+	}
 }

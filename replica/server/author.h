@@ -6,8 +6,9 @@
 /*
  * The authors of transactions. Only the leader knows the ids of every client that writes, so it
  * names them in the transaction's trailer (replica/tree/txn.h), from which every member learns
- * them. It does so at a session's first write, after a change of its ids, and once a minute for a
- * member whose history began in between. Other transactions point back to that one.
+ * them. It does so at a session's first write, after a change of its ids or of its caller
+ * (src/zk/caller.h), and once a minute for a member whose history began in between. Other
+ * transactions point back to that one.
  *
  * An author is the client's address, a space, and its ids: "10.0.0.7 digest:alice,sasl:app". It
  * has user names and never a hash.

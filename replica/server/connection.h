@@ -158,6 +158,7 @@ struct connection {
 	bool is_read_only;  /* its writes and syncs are refused */
 	bool has_read_only; /* the connect request had the byte, so the response has it */
 	bool has_xid_64;
+	bool asks_about_caller;         /* in its connect request (src/zk/caller.h) */
 	bool is_zkfs_client;            /* It has read ZK_KEEPER_SIZE_PATH, as only ours do. */
 	zk_features_t offered_features; /* It has read these flags (src/zk/keeper.h). */
 	bool was_offered_recall; /* by a sync, so all earlier writes of its session are applied */

@@ -17,6 +17,7 @@
 #include "replica/server/sync.h"
 #include "replica/server/touch.h"
 #include "src/base/assert.h"
+#include "src/zk/caller.h"
 #include "src/zk/record.h"
 
 static void respond(struct server *server, struct connection *connection, bool is_valid)
@@ -31,6 +32,8 @@ static void respond(struct server *server, struct connection *connection, bool i
 		.read_only = connection->is_read_only,
 	};
 
+	if (connection->asks_about_caller && (keeper_features(server) & ZK_FEATURE(CALLER)))
+		response.caller_frame_size_max = (int32_t)server->config.jute_maxbuffer;
 	if (is_valid)
 		grants_make_password(server, connection->session_id, password);
 	zk_connect_response_write(reply_begin_bare(server, connection), &response);
@@ -340,6 +343,7 @@ void establish_connect(struct server *server, struct connection *connection, str
 	list_remove(&connection->unestablished);
 	(void)grants_review(server, connection); /* A revoked client gets NOAUTH for everything. */
 	connection->has_xid_64 = request.has_xid_64;
+	connection->asks_about_caller = bytes_equal_text(request.password, ZK_CALLER_QUESTION);
 	connection->has_read_only = request.has_read_only;
 	connection->is_read_only = is_read_only(server, connection, &request);
 	connection->timeout_ms = clamp_timeout(server, request.timeout_ms);

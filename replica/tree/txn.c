@@ -5,6 +5,7 @@
 #include "replica/tree/acl_cache.h"
 #include "src/base/assert.h"
 #include "src/base/endian.h"
+#include "src/zk/caller.h"
 
 /* ---- how large it may be ---- */
 
@@ -80,6 +81,15 @@ bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max)
 	return append_text(txn, 'A', author, size_max);
 }
 
+bool txn_append_caller(struct buf *txn, struct bytes caller, size_t size_max)
+{
+	if (txn->size + TXN_TRAILER_SIZE_MIN + bytes_size(caller) > size_max)
+		return false;
+	trailer_write(txn, 'C', (uint32_t)bytes_size(caller));
+	buf_append(txn, caller.data, bytes_size(caller));
+	return true;
+}
+
 bool txn_append_reason(struct buf *txn, struct bytes reason, size_t size_max)
 {
 	return append_text(txn, 'R', reason, size_max);
@@ -88,6 +98,19 @@ bool txn_append_reason(struct buf *txn, struct bytes reason, size_t size_max)
 void txn_append_author_distance(struct buf *txn, uint32_t distance)
 {
 	trailer_write(txn, 'a', distance);
+}
+
+/* The reader stands at an author of that size. */
+static struct bytes caller_read(struct jute_reader reader, uint32_t author_size)
+{
+	uint32_t head, size;
+
+	jute_reader_init(&reader, reader.at + author_size, jute_left(&reader) - author_size, 0);
+	head = (uint32_t)jute_read_int(&reader);
+	size = head & TXN_AUTHOR_DISTANCE_MAX;
+	if (head >> 24 != 'C' || size > jute_left(&reader) || size > ZK_CALLER_SIZE_MAX)
+		return (struct bytes){0};
+	return bytes_of(reader.at, size);
 }
 
 /* Bytes that are no trailer are ignored, as Java has it. */
@@ -105,6 +128,7 @@ static void trailer_read(struct jute_reader *reader, struct txn *txn)
 	} else {
 		txn->author_zxid = txn->header.zxid;
 		txn->author = bytes_of(reader->at, number);
+		txn->caller = caller_read(*reader, number);
 	}
 	if (txn->digest.version == 0)
 		txn->has_digest = false;
@@ -406,7 +430,7 @@ int txn_decode(struct bytes bytes, struct txn *ret_txn)
 	ret_txn->has_digest = jute_left(&reader) >= TXN_DIGEST_SIZE;
 	ret_txn->digest = (struct txn_digest){0};
 	ret_txn->author_zxid = 0;
-	ret_txn->author = ret_txn->reason = (struct bytes){0};
+	ret_txn->author = ret_txn->caller = ret_txn->reason = (struct bytes){0};
 	if (ret_txn->has_digest)
 		digest_read(&reader, &ret_txn->digest);
 	if (!reader.error && jute_left(&reader) >= TXN_TRAILER_SIZE_MIN)

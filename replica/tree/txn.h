@@ -165,6 +165,7 @@ struct txn {
 	/* The transaction that names its author: this one, an earlier one of the session, or 0. */
 	zxid_t author_zxid;
 	struct bytes author; /* It is empty unless this transaction names it. */
+	struct bytes caller; /* It comes with the author, if the client has named one. */
 	struct bytes reason; /* An error may say why its request was refused. */
 };
 
@@ -176,12 +177,17 @@ struct txn {
  *	byte 'a', 3 bytes distance        the author is that of the transaction at zxid - distance
  *	byte 'R', 3 bytes size, reason    why a reconfig was refused
  *
+ * The author may be followed by its caller (src/zk/caller.h), which release 1.3.0 ignores:
+ *
+ *	byte 'C', 3 bytes size, caller
+ *
  * Without a digest a text would be read as one, so it gets a digest of version 0 in front,
  * which no server compares. txn_encode writes no trailer.
  */
 enum { TXN_TRAILER_SIZE_MIN = 4, TXN_AUTHOR_DISTANCE_MAX = 0xffffff };
 /* txn holds one whole transaction. False, and nothing is appended, if it would pass size_max. */
 bool txn_append_author(struct buf *txn, struct bytes author, size_t size_max);
+bool txn_append_caller(struct buf *txn, struct bytes caller, size_t size_max);
 bool txn_append_reason(struct buf *txn, struct bytes reason, size_t size_max);
 void txn_append_author_distance(struct buf *txn, uint32_t distance);
 

@@ -143,6 +143,7 @@ static void write_line(const struct listing *listing, const struct zk_past_chang
 		buf_append_text(out, "the server");
 	write_known(out, "from", change->address);
 	write_known(out, "as", change->ids);
+	zk_past_append_claim(out, change);
 	if (change->session_end != ZK_PAST_NO_SESSION_END)
 		buf_printf(out, " (%s)", zk_past_session_end_text(change->session_end));
 	if (is_chmod(listing))
@@ -188,6 +189,9 @@ static void write_object(const struct listing *listing, const struct zk_past_cha
 		write_field(out, "session", BYTES_NULL);
 	write_field(out, "address", change->address);
 	write_field(out, "identities", change->ids);
+	write_field(out, "host", change->host);
+	write_field(out, "user", change->user);
+	write_field(out, "program", change->program);
 	write_field(out, "session_end", bytes_of_text(ends[change->session_end]));
 	write_field(out, "old_mode", bytes_of_text(is_chmod(listing) ? listing->modes[0] : NULL));
 	write_field(out, "new_mode", bytes_of_text(is_chmod(listing) ? listing->modes[1] : NULL));

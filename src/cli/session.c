@@ -1,11 +1,15 @@
 #include "src/cli/session.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/caller.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
@@ -18,6 +22,7 @@ struct session {
 	const struct session_alias *alias;
 	size_t server_count;
 	char *reason;
+	struct buf caller; /* of its writes; empty until the first */
 };
 
 /* ---- paths ---- */
@@ -133,6 +138,7 @@ struct session *session_open(struct loop *loop, const struct session_options *op
 	session->options = *options;
 	session->chroot = mem_strdup(options->servers->chroot);
 	session->server_count = options->servers->count;
+	buf_init(&session->caller, SIZE_MAX); /* zk_caller_format bounds it */
 	loop_catch_up(loop);
 	session->client = client_new(loop, options->servers, &options->client, &callbacks);
 	return session;
@@ -173,6 +179,7 @@ void session_end(struct session *session, bool leaves)
 		session_close(session);
 	client_free(session->client);
 	free(session->chroot);
+	buf_release(&session->caller);
 	free(session->reason);
 	free(session);
 }
@@ -336,12 +343,29 @@ static const char *reason_of(struct session *session, int err)
 	return session->reason;
 }
 
+static void name_caller(struct session *session, struct zk_request *request)
+{
+	if (session->caller.size == 0) {
+		const struct passwd *entry = getpwuid(geteuid());
+		char *user =
+			entry ? mem_strdup(entry->pw_name) : mem_printf("%u", (unsigned)geteuid());
+		char host[HOST_NAME_MAX + 1] = "";
+
+		(void)gethostname(host, sizeof(host)); /* the buffer is large enough */
+		zk_caller_format(&session->caller, host, user, "zkcli");
+		free(user);
+	}
+	buf_append(&request->caller, session->caller.data, session->caller.size);
+}
+
 static void submit(struct session *session, struct zk_request *request, struct answer *answer)
 {
 	int err;
 
 	*answer = (struct answer){.tries = zk_client_tries(client_session(session->client))};
 	buf_init(&answer->frame, CLIENT_REPLY_SIZE_MAX);
+	if (zk_opcode_is_write(request->opcode))
+		name_caller(session, request);
 	loop_catch_up(session->loop);
 	err = client_submit(session->client, request, on_reply, answer, &answer->id);
 	if (!err)

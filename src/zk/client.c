@@ -194,8 +194,10 @@ struct call *zk_call_new(enum call_kind kind, struct zk_request *request)
 	call->losses = request->losses;
 	call->frame = request->frame;
 	call->expected = request->expected;
+	call->caller = request->caller;
 	buf_init(&request->frame, 0);
 	buf_init(&request->expected, 0);
+	buf_init(&request->caller, 0);
 	return call;
 }
 
@@ -204,6 +206,7 @@ void zk_call_free(struct call *call)
 	ASSERT(!list_is_linked(&call->link));
 	buf_release(&call->frame);
 	buf_release(&call->expected);
+	buf_release(&call->caller);
 	free(call);
 }
 

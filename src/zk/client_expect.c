@@ -6,7 +6,10 @@
  *	setACL                    setACLIf
  *	create, setData, delete   multi(checkStat, the request)
  *	multi(parts)              multi(a checkStat for each expectation, parts)
+ *
+ * Likewise, its caller (zk/caller.h) follows only if this server takes it, and it fits.
  */
+#include "src/zk/caller.h"
 #include "src/zk/client_impl.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
@@ -87,7 +90,7 @@ static bool is_accepted(const struct zk_client *client, const struct call *call,
 	return size <= client->server_size_max;
 }
 
-struct buf *zk_client_choose_frame(struct zk_client *client, struct call *call, int32_t *ret_opcode)
+static struct buf *add_checks(struct zk_client *client, struct call *call, int32_t *ret_opcode)
 {
 	bool sets_acl = call->opcode == ZK_OP_SET_ACL;
 	zk_features_t feature = sets_acl ? ZK_FEATURE(SET_ACL_IF) : ZK_FEATURE(CHECK_STAT);
@@ -106,6 +109,22 @@ struct buf *zk_client_choose_frame(struct zk_client *client, struct call *call, 
 		return &call->frame;
 	call->has_checks = !sets_acl;
 	*ret_opcode = sets_acl ? ZK_OP_SET_ACL_IF : ZK_OP_MULTI;
+	return frame;
+}
+
+struct buf *zk_client_choose_frame(struct zk_client *client, struct call *call, int32_t *ret_opcode)
+{
+	struct buf *frame = add_checks(client, call, ret_opcode);
+	size_t size = frame->size - 4 + call->caller.size + ZK_CALLER_TAIL_SIZE;
+
+	if (call->caller.size == 0 || size > client->offer.caller_frame_size_max)
+		return frame;
+	if (frame == &call->frame) {
+		frame = &client->checked_frame;
+		buf_reset(frame);
+		buf_append(frame, call->frame.data, call->frame.size);
+	}
+	zk_caller_write(frame, buf_bytes(&call->caller));
 	return frame;
 }
 

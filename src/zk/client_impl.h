@@ -17,7 +17,7 @@
  *	client_receive.c  frames: handshake's answer, events, replies
  *	client_sasl.c     tokens that show who the client is
  *	client_offer.c    the server's features and its size limit
- *	client_expect.c   writes that depend on the identity of a znode
+ *	client_expect.c   writes that depend on the identity of a znode, or name their caller
  *	client_lease.c    the time before which the session can't expire
  *	client_barrier.c  which writes no read lease hides, and the notes for a holder
  *	client_loss.c     a loss, which puts the requests in flight in doubt
@@ -73,6 +73,7 @@ struct call {
 	bool looks_at_parent; /* PROBE */
 	struct buf frame;
 	struct buf expected;
+	struct buf caller;
 	bool has_checks; /* it was last sent as a multi that begins with checkStats */
 	zk_client_on_reply *on_reply;
 	void *data;
@@ -135,6 +136,7 @@ struct offer {
 	bool is_asked;
 	bool is_known;
 	zk_features_t features;
+	size_t caller_frame_size_max; /* of a frame with a caller; 0: the server takes none */
 };
 
 /* A message that the server has answered. */
@@ -242,6 +244,7 @@ struct zk_client {
 	struct offer offer;     /* on this connection */
 	size_t server_size_max; /* of the last offer that was read; 0: it had none */
 	bool is_size_given;     /* by the options */
+	bool has_met_callers;   /* a server of this ensemble has taken them */
 	struct buf checked_frame;
 
 	/* requests */
@@ -330,6 +333,8 @@ bool zk_client_next_of_sasl(struct zk_client *client, struct zk_client_action *r
 
 /* ---- client_offer.c ---- */
 
+/* Whether the call waits until this connection's offer is known. */
+bool zk_call_awaits_offer(const struct zk_client *client, const struct call *call);
 /* Queue the reads, unless this connection has had them. */
 void zk_client_ask_offer(struct zk_client *client);
 void zk_client_take_offer(struct zk_client *client, const struct call *call, int32_t err,

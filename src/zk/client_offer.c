@@ -22,6 +22,14 @@ zk_features_t zk_client_features(const struct zk_client *client)
 	return client->offer.features;
 }
 
+/* A caller waits only after a reconnect, and only in an ensemble that has taken callers. */
+bool zk_call_awaits_offer(const struct zk_client *client, const struct call *call)
+{
+	return !client->offer.is_known &&
+	       (call->expected.size > 0 || (call->caller.size > 0 && client->has_met_callers &&
+					    client->offer.caller_frame_size_max == 0));
+}
+
 static void ask(struct zk_client *client, enum call_kind kind, const char *path)
 {
 	struct zk_request request;
@@ -75,4 +83,8 @@ void zk_client_take_offer(struct zk_client *client, const struct call *call, int
 	client->server_size_max =
 		client->offer.features & ZK_FEATURE(MAX_REQUEST_SIZE) ? parse_size_limit(value) : 0;
 	client->offer.is_known = true;
+	if ((client->offer.features & ZK_FEATURE(CALLER)) && client->server_size_max > 0) {
+		client->offer.caller_frame_size_max = client->server_size_max;
+		client->has_met_callers = true;
+	}
 }

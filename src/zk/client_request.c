@@ -14,6 +14,7 @@ void zk_request_init(struct zk_request *request, int32_t opcode, enum zk_intent 
 	*request = (struct zk_request){.opcode = opcode, .intent = intent};
 	buf_init(&request->frame, FRAME_SIZE_MAX);
 	buf_init(&request->expected, SIZE_MAX);                  /* it is smaller than the frame */
+	buf_init(&request->caller, SIZE_MAX);                    /* zk_caller_format bounds it */
 	(void)buf_extend(&request->frame, ZK_REQUEST_HEAD_SIZE); /* within its maximum */
 }
 
@@ -23,6 +24,7 @@ void zk_request_release(struct zk_request *request)
 		return;
 	buf_release(&request->frame);
 	buf_release(&request->expected);
+	buf_release(&request->caller);
 }
 
 struct bytes zk_request_body(const struct zk_request *request)

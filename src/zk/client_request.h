@@ -51,6 +51,8 @@ struct zk_request {
 	struct buf frame;    /* room for length, xid and opcode, then the record */
 	int32_t part_count;  /* of a multi */
 	struct buf expected; /* for each zk_request_expect: part, path, czxid, aversion */
+	struct buf
+		caller; /* of a write, for zk_caller_format; it is sent where a server takes it */
 };
 
 enum { ZK_REQUEST_HEAD_SIZE = 12 };

@@ -8,9 +8,12 @@
 
 #include "src/base/assert.h"
 #include "src/base/endian.h"
+#include "src/zk/caller.h"
 #include "src/zk/client_impl.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
+
+static_assert(sizeof(ZK_CALLER_QUESTION) - 1 == ZK_PASSWORD_SIZE);
 
 enum {
 	ATTEMPT_MIN_MS = 1000,
@@ -193,6 +196,10 @@ void zk_client_accepted(struct zk_client *client, const struct zk_connect_respon
 	client->pinged_zxid = 0;
 	client->auths_sent = 0;
 	client->ping_count = 0;
+	if (response->caller_frame_size_max > 0) {
+		client->offer.caller_frame_size_max = (size_t)response->caller_frame_size_max;
+		client->has_met_callers = true;
+	}
 	zk_client_begin_lease(client, new_session);
 	/* A new session inherits only the writes that were sent to a read-only server. */
 	if (new_session || !zk_client_begin_inquiry(client))
@@ -344,7 +351,6 @@ static void end_frame(struct zk_client *client, struct zk_client_action *ret_act
 
 static bool send_handshake(struct zk_client *client, struct zk_client_action *ret_action)
 {
-	static const uint8_t no_password[ZK_PASSWORD_SIZE];
 	zxid_t seen_zxid = zk_client_seen_zxid(client);
 	struct zk_connect_request record = {
 		.last_zxid_seen = client->found_zxid > seen_zxid ? client->found_zxid : seen_zxid,
@@ -360,8 +366,9 @@ static bool send_handshake(struct zk_client *client, struct zk_client_action *re
 	if (client->asks) {
 		record.last_zxid_seen = 0;
 		record.session_id = 0;
-		record.password = bytes_of(no_password, ZK_PASSWORD_SIZE);
 	}
+	if (record.session_id == 0)
+		record.password = bytes_of_text(ZK_CALLER_QUESTION);
 	client->handshake_sent = true;
 	client->lease.handshake_ms = client->now_ms;
 	client->handshake_zxid = record.last_zxid_seen;
@@ -530,7 +537,7 @@ static struct call *next_call(struct zk_client *client)
 		return first_call(&client->control);
 	if (client->phase == PHASE_INQUIRY || client->is_leaving || is_trying_alone(client))
 		return NULL;
-	if (call && (call->expected.size == 0 || client->offer.is_known))
+	if (call && !zk_call_awaits_offer(client, call))
 		return call;
 	if (client->closing && everything_is_answered(client))
 		return make_close(client);

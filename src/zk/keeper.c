@@ -28,6 +28,7 @@ const char *zk_feature_name(enum zk_feature feature)
 		[ZK_FEATURE_MAX_REQUEST_SIZE] = "max_request_size",
 		[ZK_FEATURE_SET_ACL_IF] = "set_acl_if",
 		[ZK_FEATURE_XID_64] = "xid_64",
+		[ZK_FEATURE_CALLER] = "caller",
 	};
 
 	return names[feature];

@@ -71,6 +71,7 @@ enum zk_feature {
 	/* Keeper has no flags for the rest. On the wire they begin at bit 256, far from its own. */
 	ZK_FEATURE_SET_ACL_IF,
 	ZK_FEATURE_XID_64,
+	ZK_FEATURE_CALLER, /* caller.h */
 	ZK_FEATURE_COUNT,
 };
 

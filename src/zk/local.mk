@@ -3,6 +3,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/acl.c %D%/acl.h \
 	%D%/acl_mask.c %D%/acl_mask.h \
 	%D%/base64.c %D%/base64.h \
+	%D%/caller.c %D%/caller.h \
 	%D%/changed.c %D%/changed.h \
 	%D%/client.c %D%/client.h %D%/client_impl.h \
 	%D%/client_barrier.c \

@@ -115,6 +115,9 @@ void zk_past_change_write(struct buf *buf, const struct zk_past_change *change)
 	jute_write_ustring(buf, change->address);
 	jute_write_ustring(buf, change->ids);
 	jute_write_int(buf, change->session_end);
+	jute_write_ustring(buf, change->host);
+	jute_write_ustring(buf, change->user);
+	jute_write_ustring(buf, change->program);
 	if (!buf->error)
 		endian_put_u32(buf->data + begin, (uint32_t)(buf->size - begin - 4));
 }
@@ -141,6 +144,13 @@ static bool change_read(struct bytes encoded, struct zk_past_change *ret_change)
 	ret_change->address = jute_read_ustring(&reader);
 	ret_change->ids = jute_read_ustring(&reader);
 	ret_change->session_end = session_end_read(&reader);
+	ret_change->host = ret_change->user = ret_change->program =
+		bytes_is_null(ret_change->address) ? BYTES_NULL : bytes_of("", 0);
+	if (jute_left(&reader) > 0) {
+		ret_change->host = jute_read_ustring(&reader);
+		ret_change->user = jute_read_ustring(&reader);
+		ret_change->program = jute_read_ustring(&reader);
+	}
 	return !reader.error && bytes_size(ret_change->path) > 0;
 }
 
@@ -161,6 +171,20 @@ const char *zk_past_session_end_text(enum zk_past_session_end end)
 	};
 
 	return texts[end];
+}
+
+void zk_past_append_claim(struct buf *text, const struct zk_past_change *change)
+{
+	static const char *const names[] = {"host", "user", "program"};
+	const struct bytes words[] = {change->host, change->user, change->program};
+	size_t begin = text->size;
+
+	for (size_t i = 0; i < 3; i++)
+		if (words[i].size > 0)
+			buf_printf(text, "%s %s %.*s", text->size == begin ? " (claims" : "",
+				   names[i], words[i].size, (const char *)words[i].data);
+	if (text->size > begin)
+		buf_append_text(text, ")");
 }
 
 /* ---- answers ---- */

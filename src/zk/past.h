@@ -33,7 +33,8 @@
  *	           moment end, moment older
  *	moment     long zxid, long time
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
- *	           long session, ustring address, ustring ids, int session's end
+ *	           long session, ustring address, ustring ids, int session's end,
+ *	           ustring host, ustring user, ustring program (these are not from 1.3.0)
  *
  * A later version may append fields to a question, an answer and a change.
  *
@@ -137,7 +138,8 @@ struct zk_past_change {
 	session_id_t session_id; /* 0: the leader has removed a container or a TTL znode */
 	/* These are empty if they are not known, and null if the client may not see them. */
 	struct bytes address;
-	struct bytes ids; /* "scheme:user", separated by commas */
+	struct bytes ids;                 /* "scheme:user", separated by commas */
+	struct bytes host, user, program; /* the client's claim, escaped already (caller.h) */
 	enum zk_past_session_end session_end;
 };
 
@@ -189,6 +191,9 @@ bool zk_past_changes_next(const struct jute_strings *changes, size_t *at,
 
 /* "its session expired" and the like, or NULL. */
 const char *zk_past_session_end_text(enum zk_past_session_end end);
+
+/* Append " (claims host web1 user alice program vi)", or as much of that as is known. */
+void zk_past_append_claim(struct buf *text, const struct zk_past_change *change);
 
 /* The positive errno for a status: ERANGE outside the span, ENODATA for what is erased. */
 int zk_past_errno(enum zk_past_status status);

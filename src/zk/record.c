@@ -47,6 +47,7 @@ void zk_connect_response_read(struct jute_reader *reader, struct zk_connect_resp
 	ret_record->password = jute_read_buffer(reader);
 	ret_record->has_read_only = !reader->error && jute_left(reader) > 0;
 	ret_record->read_only = ret_record->has_read_only && jute_read_boolean(reader);
+	ret_record->caller_frame_size_max = jute_left(reader) >= 4 ? jute_read_int(reader) : 0;
 }
 
 void zk_connect_response_write(struct buf *buf, const struct zk_connect_response *record)
@@ -57,6 +58,8 @@ void zk_connect_response_write(struct buf *buf, const struct zk_connect_response
 	jute_write_buffer(buf, record->password);
 	if (record->has_read_only)
 		jute_write_boolean(buf, record->read_only);
+	if (record->has_read_only && record->caller_frame_size_max > 0)
+		jute_write_int(buf, record->caller_frame_size_max);
 }
 
 void zk_request_header_read(struct jute_reader *reader, struct zk_request_header *ret_record)

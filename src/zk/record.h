@@ -56,6 +56,7 @@ struct zk_connect_response {
 	struct bytes password;
 	bool has_read_only;
 	bool read_only;
+	int32_t caller_frame_size_max; /* the answer to ZK_CALLER_QUESTION (caller.h), or 0 */
 };
 void zk_connect_response_read(struct jute_reader *reader, struct zk_connect_response *ret_record);
 void zk_connect_response_write(struct buf *buf, const struct zk_connect_response *record);

@@ -29,7 +29,8 @@ static struct undo_log_file file_of(int fd)
 
 static void write_block(struct buf *buf)
 {
-	const struct undo_log_author author = {1, 1, bytes_of_text("author")};
+	const struct undo_log_author author = {1, 1, bytes_of_text("author"),
+					       bytes_of_text("host user program")};
 	struct undo_log_block_writer writer = {.head.last_zxid = 1};
 	uint32_t author_entry;
 

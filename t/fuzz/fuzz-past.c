@@ -1,6 +1,9 @@
 #include "t/fuzz/fuzz.h"
 
+#include <stdlib.h>
+
 #include "src/base/assert.h"
+#include "src/zk/caller.h"
 #include "src/zk/changed.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
@@ -69,9 +72,29 @@ static void check_changed(struct jute_reader reader)
 	ASSERT(reader.error || (zk_path_is_valid(question.path) && question.since_zxid >= 0));
 }
 
+/* Any name makes a well-formed caller, and no caller that is read has a character to escape. */
+static void check_caller(struct bytes bytes)
+{
+	char *name = bytes_dup(bytes);
+	struct bytes caller = zk_caller_read(bytes);
+	struct buf text, body;
+
+	ASSERT(caller.size >= 0 && caller.size <= ZK_CALLER_SIZE_MAX);
+	for (const char *at = caller.data; at < (const char *)caller.data + caller.size; at++)
+		ASSERT(*at >= ' ' && *at <= 'z' && !strchr("\"&'(),:<>\\", *at));
+	buf_init(&text, ZK_CALLER_SIZE_MAX);
+	buf_init(&body, SIZE_MAX);
+	zk_caller_format(&text, name, name, name);
+	zk_caller_write(&body, buf_bytes(&text));
+	ASSERT(!text.error && bytes_equal(zk_caller_read(buf_bytes(&body)), buf_bytes(&text)));
+	buf_release(&body);
+	buf_release(&text);
+	free(name);
+}
+
 /*
- * A WHEN, a counter, a question about the past, or its answer. Claims: a time is read as it was
- * written, and every change of a log that was accepted can be read.
+ * A WHEN, a counter, a caller, a question about the past, or its answer. Claims: a time is read
+ * as it was written, and every change of a log that was accepted can be read.
  */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -82,6 +105,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	check_when(bytes_of(data, size));
 	check_counter(bytes_of(data, size));
+	check_caller(bytes_of(data, size));
 	if (zk_past_path_parse(bytes_of(data, size), &question) == 0)
 		ASSERT(bytes_begins_with(question.path, bytes_of_text("/")));
 	jute_reader_init(&reader, data, size, size);

@@ -680,8 +680,12 @@ static void add_load_report(void)
 
 static void add_past(void)
 {
-	static const char *const whens[] = {"0x10000004a", "1h30m", "2026-12-24T18:00:00.25+01:00",
-					    "20261224T1800", "/zookeeper/at/10m/app"};
+	static const char *const whens[] = {"0x10000004a",
+					    "1h30m",
+					    "2026-12-24T18:00:00.25+01:00",
+					    "20261224T1800",
+					    "/zookeeper/at/10m/app",
+					    "xweb1 alice vi\rzkcaller"};
 	const struct zk_past_change change = {.path = bytes_of_text("/app")};
 	struct zk_past_answer answer = {.kind = ZK_PAST_LOG};
 	struct buf changes, bytes;

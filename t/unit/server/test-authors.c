@@ -1,6 +1,7 @@
 /* The authors that a leader names in its transactions. */
 #include "replica/server/author.h"
 #include "replica/tree/txn.h"
+#include "src/zk/caller.h"
 #include "src/zk/opcode.h"
 #include "t/unit/server/server-fixture.h"
 
@@ -97,6 +98,43 @@ static void a_failed_write_is_not_pointed_to(void **state)
 	assert_names(write_once(driver), "digest:alice");
 }
 
+static struct txn write_as(struct fake_driver *driver, const char *caller)
+{
+	const struct zk_set_data_request request = {bytes_of_text("/a"), bytes_of_text("x"), -1};
+	struct buf record = fake_record();
+
+	zk_set_data_request_write(&record, &request);
+	zk_caller_write(&record, bytes_of_text(caller));
+	fake_request(driver, 1, ZK_OP_SET_DATA, &record);
+	buf_release(&record);
+	return last_txn(driver);
+}
+
+static void a_caller_is_named_only_when_it_changes(void **state)
+{
+	for (int has_digests = 0; has_digests < 2; has_digests++) {
+		struct fake_driver *driver = start(state, has_digests);
+		struct txn first = write_as(driver, "web1 alice vi");
+
+		assert_names(first, "");
+		assert_true(bytes_equal_text(first.caller, "web1 alice vi"));
+		assert_int_equal(write_as(driver, "web1 alice vi").author_zxid, first.header.zxid);
+		assert_true(
+			bytes_equal_text(write_as(driver, "web1 bob vi").caller, "web1 bob vi"));
+		assert_names(write_once(driver), "");
+		assert_int_equal(bytes_size(last_txn(driver).caller), 0);
+	}
+}
+
+static void a_malformed_caller_is_not_the_one_before_it(void **state)
+{
+	struct fake_driver *driver = start(state, true);
+
+	(void)write_as(driver, "web1 alice vi");
+	assert_names(write_as(driver, "web1 digest:super vi"), "");
+	assert_int_equal(bytes_size(last_txn(driver).caller), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -104,6 +142,8 @@ int main(void)
 		TEST(a_login_is_named_without_its_credential),
 		TEST(a_name_cannot_pose_as_two_ids),
 		TEST(a_failed_write_is_not_pointed_to),
+		TEST(a_caller_is_named_only_when_it_changes),
+		TEST(a_malformed_caller_is_not_the_one_before_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -263,6 +263,7 @@ int answer_handshake(struct world *w, session_id_t session_id, int32_t timeout_m
 		.session_id = session_id,
 		.password = text("sixteen bytes pw"),
 		.has_read_only = true,
+		.caller_frame_size_max = w->caller_frame_size_max,
 	};
 	struct buf frame;
 	int err;

@@ -49,6 +49,8 @@ struct world {
 	struct buf sasl_token; /* of the last step */
 	int32_t sasl_code;
 
+	int32_t caller_frame_size_max; /* for answer_handshake */
+
 	/* the frame taken last */
 	struct buf frame;
 	struct zk_request_header header;

@@ -1,4 +1,5 @@
 /* A server's features and size limit, and the writes that expect a certain znode. */
+#include "src/zk/caller.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "t/unit/zk/client-fixture.h"
@@ -213,6 +214,74 @@ static void a_multi_fails_at_the_part_that_the_caller_knows(void **state)
 	}
 }
 
+enum { CALLER_SIZE = sizeof("h u p") - 1 + ZK_CALLER_TAIL_SIZE, EMPTY_SET_SIZE = 22 };
+
+static void submit_with_caller(struct world *w, size_t size)
+{
+	static const char zeros[2000];
+	struct zk_request request;
+
+	zk_request_set_data(&request, text("/n"), bytes_of(zeros, size), -1);
+	zk_caller_format(&request.caller, "h", "u", "p");
+	submit(w, &request, 1);
+	pump(w);
+}
+
+static bool takes_caller(struct world *w)
+{
+	take(w, ZK_OP_SET_DATA);
+	return bytes_equal_text(zk_caller_read(buf_bytes(&w->frame)), "h u p");
+}
+
+static struct world *begin_with_callers(void)
+{
+	struct world *w = begin(NULL);
+
+	w->caller_frame_size_max = 2000;
+	establish(w, SESSION);
+	w->caller_frame_size_max = 0;
+	return w;
+}
+
+static void a_caller_is_sent_at_once_if_it_fits(void **state)
+{
+	struct world *w = begin_with_callers();
+
+	submit_with_caller(w, 2000 - EMPTY_SET_SIZE - CALLER_SIZE);
+	assert_true(takes_caller(w));
+	submit_with_caller(w, 2000 - EMPTY_SET_SIZE - CALLER_SIZE + 1);
+	assert_false(takes_caller(w));
+	assert_true(nothing_is_sent(w));
+	finish(w);
+}
+
+static void a_caller_follows_the_offer_of_each_later_server(void **state)
+{
+	for (int is_offered = 0; is_offered < 2; is_offered++) {
+		struct world *w = begin_with_callers();
+
+		lose(w);
+		come_back(w);
+		submit_with_caller(w, 1);
+		offer(w, ZK_FEATURES_ALL & ~(is_offered ? 0 : ZK_FEATURE(CALLER)), "2004", 0);
+		pump(w);
+		assert_int_equal(takes_caller(w), is_offered);
+		finish(w);
+	}
+}
+
+static void other_ensembles_get_no_caller_and_no_question(void **state)
+{
+	struct world *w = begin_established(NULL);
+
+	lose(w);
+	come_back(w);
+	submit_with_caller(w, 1);
+	assert_false(takes_caller(w));
+	assert_true(nothing_is_sent(w));
+	finish(w);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -225,6 +294,9 @@ int main(void)
 		cmocka_unit_test(a_write_fails_with_the_code_of_its_check_or_its_own),
 		cmocka_unit_test(a_reply_without_results_is_no_success),
 		cmocka_unit_test(a_multi_fails_at_the_part_that_the_caller_knows),
+		cmocka_unit_test(a_caller_is_sent_at_once_if_it_fits),
+		cmocka_unit_test(a_caller_follows_the_offer_of_each_later_server),
+		cmocka_unit_test(other_ensembles_get_no_caller_and_no_question),
 	};
 
 	return cmocka_run_group_tests_name("offers", tests, NULL, NULL);

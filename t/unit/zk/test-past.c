@@ -59,12 +59,34 @@ static void the_end_of_a_session_may_be_of_an_unknown_kind(void **state)
 	assert_int_equal(read_end(99), ZK_PAST_SESSION_ENDED);
 }
 
+static void a_change_of_the_last_release_has_no_caller(void **state)
+{
+	for (int is_shown = 0; is_shown < 2; is_shown++) {
+		struct zk_past_change change = {
+			.path = bytes_of_text("/a"),
+			.address = bytes_of_text(is_shown ? "10.0.0.7" : NULL)};
+		struct jute_strings changes = {.count = 1};
+		struct buf buf;
+		size_t at = 0;
+
+		buf_init(&buf, SIZE_MAX);
+		zk_past_change_write(&buf, &change);
+		buf_truncate(&buf, buf.size - 3 * sizeof(int32_t));
+		endian_put_u32(buf.data, (uint32_t)buf.size - 4);
+		changes.encoded = buf_bytes(&buf);
+		assert_true(zk_past_changes_next(&changes, &at, &change));
+		assert_true(bytes_equal(change.user, bytes_of_text(is_shown ? "" : NULL)));
+		buf_release(&buf);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_log_without_its_end_is_malformed),
 		cmocka_unit_test(a_moment_without_its_time_is_malformed),
 		cmocka_unit_test(the_end_of_a_session_may_be_of_an_unknown_kind),
+		cmocka_unit_test(a_change_of_the_last_release_has_no_caller),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
