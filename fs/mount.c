@@ -559,6 +559,7 @@ static void init_fs(struct mount *mount)
 	fs->files->admission = admit_new(fs);
 	predecessors_init(&fs->names.predecessors);
 	identity_init(&fs->identity, options);
+	author_cache_init(&fs->authors);
 	fs->locks.contenders = contenders_new(fs);
 	fs->kernel.wait_max_ms = mountpoint_request_max_ms();
 	fs->events.change = change_new(fs);
@@ -633,6 +634,7 @@ static void release(struct mount *mount)
 	files_free(fs->files);
 	predecessors_release(&fs->names.predecessors);
 	identity_release(&fs->identity);
+	author_cache_release(&fs->authors);
 	own_grants_release(&fs->session.grants);
 	caller_mounts_release(&fs->requests.confinement.mounts);
 	dir_free_all(fs);

@@ -86,7 +86,7 @@ base/
 	stored_name name attrs value reply protect grant join
 host/
 	process helper invalidator call options signals caller_mounts command_line program
-	configured mountpoint service report new_calls
+	configured mountpoint service report new_calls author
 cache/
 	announced journal output root lru trust name_set acl limit facts entry news proof era ask
 	listing type step

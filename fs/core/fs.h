@@ -14,6 +14,7 @@
 #include "fs/core/identity.h"
 #include "fs/core/incidents.h"
 #include "fs/core/own_grants.h"
+#include "fs/host/author.h"
 #include "fs/host/caller_mounts.h"
 #include "fs/host/options.h"
 #include "fs/inode/node.h"
@@ -111,6 +112,7 @@ struct fs {
 	struct ahead ahead;
 	struct fresh fresh;
 	struct identity identity;
+	struct author_cache authors;
 	struct budget budget;
 	struct incidents incidents;
 	struct files *files; /* fs/file/handle.h */

@@ -165,6 +165,8 @@ static void start_next(struct file *file)
 		handle->remembered &= ~(uint32_t)CUT_SHORT;
 	}
 	content_commit_begin(&handle->content);
+	handle->commit.author = handle->author;
+	handle->author_thread = 0;
 	handle_changed(handle);
 	handle->commit.then = on_result;
 	commit_proceed(handle);

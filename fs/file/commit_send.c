@@ -60,6 +60,7 @@ static bool submit(struct handle *handle, struct zk_request *request)
 	/* After a lost connection the path may name another znode, with the same version. */
 	request->connection_bound |= !is_create(handle);
 	request->losses = handle->commit.losses;
+	author_sign(&fs->authors, &handle->commit.author, request);
 	handle->commit.sent_after = zk_client_last_zxid(client_session(fs->client));
 	commit_begin_request(&handle->commit, COMMIT_SENT, file->node->path);
 	change_own_begin(fs, own_change(handle), bytes_of_text(handle->commit.path));
@@ -107,7 +108,7 @@ static void send_create(struct handle *handle)
 		    file->create_flags, 0);
 	handle->commit.write = COMMIT_BY_CREATE;
 	if (handle->is_tethered && !handle->tether)
-		handle->tether = tether_new(file->fs, file->node->path);
+		handle->tether = tether_new(file->fs, file->node->path, &handle->commit.author);
 	if (submit(handle, &request))
 		birth_after_create(&file->birth, path, zk_create_is_sequential(file->create_flags));
 }

@@ -45,7 +45,8 @@ void due_add(struct node *node, const struct attrs *change)
 	attrs_merge(&node->open.due, change);
 }
 
-bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change)
+bool due_defer(struct node *node, const struct viewer *caller, const struct author *author,
+	       const struct attrs *change)
 {
 	struct file *file = node->file;
 
@@ -59,6 +60,7 @@ bool due_defer(struct node *node, const struct viewer *caller, const struct attr
 		if (handle->lost || !can_wait_for(handle, caller, change))
 			continue;
 		due_add(node, change);
+		handle->duty.author = *author;
 		handle->duty.has_due = true;
 		return true;
 	}
@@ -73,6 +75,8 @@ static bool has_setuid(const struct attrs *attrs)
 static void lose_setuid(struct handle *handle)
 {
 	handle->file->node->open.loses_setuid = true;
+	if (!handle->duty.has_due)
+		handle->duty.author = handle->author;
 	handle->duty.has_due = true;
 	inval_inode(handle->file->fs, handle->file->node->nodeid);
 }
@@ -161,6 +165,7 @@ void due_store_ahead(struct handle *handle, size_t size, int32_t version)
 	struct node *node = handle->file->node;
 	struct attr_change change = {.attrs = node->open.due,
 				     .clears_setuid = node->open.loses_setuid,
+				     .author = handle->duty.author,
 				     .precedes_write = true};
 
 	if (!handle->duty.has_due || handle->duty.stores_ahead ||
@@ -178,6 +183,7 @@ void due_store(struct handle *handle, zxid_t mzxid, file_then_fn then, void *dat
 	struct storing storing = {
 		handle, {.attrs = file->node->open.due, .mzxid = mzxid}, then, data};
 
+	storing.change.author = handle->duty.author;
 	storing.change.clears_setuid = file->node->open.loses_setuid;
 	/* An mtime that was set after a later write belongs to the commit of that write. */
 	if (!content_is_clean(&handle->content))

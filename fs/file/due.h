@@ -22,7 +22,8 @@ bool due_restricts(const struct fs *fs, const struct node *node, const struct at
 void due_add(struct node *node, const struct attrs *change);
 
 /* True: the change is due now, or needs no server because the file is unlinked. */
-bool due_defer(struct node *node, const struct viewer *caller, const struct attrs *change);
+bool due_defer(struct node *node, const struct viewer *caller, const struct author *author,
+	       const struct attrs *change);
 
 /* The caller writes or truncates. Unless that is root, the commit clears setuid and setgid. */
 void due_clear_setuid(struct handle *handle, const struct viewer *caller);

@@ -218,9 +218,15 @@ static void keep_bytes(struct operation *operation)
 }
 
 /* A refused edit changes no attribute, but it may have discarded the draft. */
-static void note_edit(struct handle *handle, const struct viewer *caller, int error)
+static void note_edit(struct handle *handle, struct request *request, int error)
 {
+	const struct viewer *caller = &request->caller;
+
 	if (!error) {
+		if (!caller->thread || caller->thread != handle->author_thread ||
+		    caller->user != handle->author.user)
+			handle->author = *request_author(request);
+		handle->author_thread = caller->thread;
 		list_remove(&handle->link);
 		list_prepend(&handle->file->handles, &handle->link);
 		handle->written_ms = msec_wall();
@@ -273,7 +279,7 @@ static void edit_now(struct operation *operation, int error)
 		commit_then(operation, ON_SETTLE, edit_now); /* commit the appended bytes */
 		return;
 	}
-	note_edit(handle, &operation->request->caller, error);
+	note_edit(handle, operation->request, error);
 	if (!error && (handle->content.synchronous || operation->synchronous)) {
 		commit_then(operation, ON_SYNC, answer_committed);
 	} else {
@@ -646,6 +652,7 @@ static void on_settled(void *data, int error)
 		request_reply_error(request, error);
 	} else {
 		handle = handle_new(file_of(fs, node), O_WRONLY, 0);
+		handle->author = *request_author(request);
 		operation = operation_new(request, handle);
 		operation->attr = true;
 		error = fence_edit(handle, request);

@@ -191,6 +191,8 @@ void opening_answer(struct opening *opening, int flags)
 	bool taken;
 
 	handle->viewer = caller;
+	if ((flags & O_TRUNC) || opening->origin != HANDLE_OPENED)
+		handle->author = *request_author(opening->request);
 	handle->origin = opening->origin;
 	handle->owes_value |= opening->origin != HANDLE_OPENED;
 	handle_see(handle, &opening->stat);

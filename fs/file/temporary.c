@@ -17,6 +17,7 @@ struct temporary {
 	struct fs *fs;
 	struct node *node; /* held */
 	uv_timer_t timer;
+	struct author author; /* of the first change; all are by the creator */
 	bool is_paused;
 	struct attrs storing;         /* the attributes in flight */
 	struct list waiters;          /* they wait for that */
@@ -81,11 +82,13 @@ static void on_stored(void *data, int error)
 }
 
 /* An mtime belongs to the commit of an earlier write, which then stores all that is due. */
-static bool is_left_to_commit(struct node *node)
+static bool is_left_to_commit(const struct temporary *temporary)
 {
+	struct node *node = temporary->node;
 	const struct attrs time = {.has = ATTRS_MTIME, .mtime = node->open.due.mtime};
 
-	return (node->open.due.has & ATTRS_MTIME) && due_defer(node, &node->creator.caller, &time);
+	return (node->open.due.has & ATTRS_MTIME) &&
+	       due_defer(node, &node->creator.caller, &temporary->author, &time);
 }
 
 static void store(struct temporary *temporary)
@@ -94,13 +97,14 @@ static void store(struct temporary *temporary)
 
 	if (temporary->storing.has)
 		return;
-	if (!node->open.due.has || !node->attached || is_left_to_commit(node)) {
+	if (!node->open.due.has || !node->attached || is_left_to_commit(temporary)) {
 		end(temporary);
 		return;
 	}
 	temporary->storing = node->open.due;
-	attr_store(temporary->fs, node, &(struct attr_change){.attrs = node->open.due}, on_stored,
-		   temporary);
+	attr_store(temporary->fs, node,
+		   &(struct attr_change){.attrs = node->open.due, .author = temporary->author},
+		   on_stored, temporary);
 }
 
 /* The rename can't come before the commit has ended. */
@@ -122,7 +126,8 @@ bool temporary_may_defer(const struct fs *fs, const struct node *node, const str
 	       node_is_created_by(node, caller) && !due_restricts(fs, node, change);
 }
 
-void temporary_defer(struct fs *fs, struct node *node, const struct attrs *change)
+void temporary_defer(struct fs *fs, struct node *node, const struct author *author,
+		     const struct attrs *change)
 {
 	struct temporary *temporary = find(fs, node);
 
@@ -130,7 +135,7 @@ void temporary_defer(struct fs *fs, struct node *node, const struct attrs *chang
 	if (temporary)
 		return;
 	temporary = mem_alloc(sizeof(*temporary));
-	*temporary = (struct temporary){.fs = fs, .node = node_hold(node)};
+	*temporary = (struct temporary){.fs = fs, .node = node_hold(node), .author = *author};
 	list_init(&temporary->waiters);
 	list_append(&fs->files->temporaries, &temporary->link);
 	timer_init(&temporary->timer, fs, temporary);

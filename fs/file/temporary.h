@@ -15,7 +15,8 @@
 
 bool temporary_may_defer(const struct fs *fs, const struct node *node, const struct viewer *caller,
 			 const struct attrs *change);
-void temporary_defer(struct fs *fs, struct node *node, const struct attrs *change);
+void temporary_defer(struct fs *fs, struct node *node, const struct author *author,
+		     const struct attrs *change);
 
 /* A rename of any node begins, has stored what was due, and ends. */
 void temporary_pause(struct fs *fs, const struct node *node);

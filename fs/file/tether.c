@@ -15,6 +15,7 @@ struct tether {
 	struct list link; /* in files->tethers */
 	struct fs *fs;
 	char *path;
+	struct author author; /* of the create, and so of the delete */
 	session_id_t session_id;
 	zxid_t czxid;      /* 0: not known */
 	zxid_t older_zxid; /* the znode is younger than this */
@@ -23,11 +24,12 @@ struct tether {
 	uv_timer_t timer;
 };
 
-struct tether *tether_new(struct fs *fs, const char *path)
+struct tether *tether_new(struct fs *fs, const char *path, const struct author *author)
 {
 	struct tether *tether = mem_zalloc(sizeof(*tether));
 
 	tether->fs = fs;
+	tether->author = *author;
 	tether->path = mem_strdup(path);
 	tether->session_id = zk_client_session_id(client_session(fs->client));
 	tether->older_zxid = zk_client_last_zxid(client_session(fs->client));
@@ -132,6 +134,7 @@ static void on_stat(const struct zk_reply *reply, void *data)
 		tether->czxid = stat.czxid;
 		zk_request_delete(&request, path, stat.version);
 		zk_request_expect(&request, path, stat.czxid);
+		author_sign(&tether->fs->authors, &tether->author, &request);
 		submit(tether, &request, on_outcome);
 	}
 }

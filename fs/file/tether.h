@@ -16,7 +16,7 @@ struct join;
  */
 struct tether;
 
-struct tether *tether_new(struct fs *fs, const char *path);
+struct tether *tether_new(struct fs *fs, const char *path, const struct author *author);
 
 /* Both take the tether over. The first follows renames, and deletes nothing if none was created. */
 void tether_cut(struct tether *tether, const struct node *node);

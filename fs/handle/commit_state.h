@@ -3,6 +3,7 @@
 
 #include <stdint.h>
 
+#include "fs/host/author.h"
 #include "src/base/buf.h"
 #include "src/base/list.h"
 #include "src/zk/record.h"
@@ -58,6 +59,7 @@ struct commit {
 	zxid_t contact_zxid; /* a value that is stored after it is a later one */
 	/* While it is under way: */
 	void (*then)(struct handle *handle, const struct commit_result *result);
+	struct author author;
 	bool yields;      /* it must not replace a later value: VERDICT_YIELD */
 	bool is_rescued;  /* its draft was saved while the outcome was unknown: fs/file/rescue.h */
 	bool is_reported; /* an fsync has reported the delay, so no failure is reported again */

@@ -77,7 +77,8 @@ enum handle_name {
 
 /* What a handle has to do about the due attributes of its file: see fs/file/due.h. */
 struct handle_duty {
-	bool has_due;       /* its commit stores them */
+	bool has_due;         /* its commit stores them */
+	struct author author; /* who has changed them last */
 	bool clears_setuid; /* a user other than root has written since the last commit or chmod */
 	bool stores_ahead;  /* due_store_ahead is under way */
 	struct storing *after_ahead; /* the due_store that waits for that, or NULL */
@@ -135,6 +136,8 @@ struct handle {
 	struct content content;
 	struct admit_proof proof;
 	struct writer writer;
+	struct author author; /* of the latest edit, which may be the open */
+	pid_t author_thread;  /* Its further writes keep the author, until a commit begins; or 0. */
 	struct seen seen;
 	bool owes_value; /* open(2) has truncated or created the file; no bytes are committed yet */
 	size_t accounted;     /* its part of budget.dirty_size */

@@ -1,4 +1,5 @@
 fs_libfs_a_SOURCES += \
+	%D%/author.c %D%/author.h \
 	%D%/call.c %D%/call.h \
 	%D%/caller_mounts.c %D%/caller_mounts.h \
 	%D%/command_line.c %D%/command_line.h \

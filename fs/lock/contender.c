@@ -286,6 +286,7 @@ static void send_create(struct contender *contender)
 			  ZK_EPHEMERAL_SEQUENTIAL, 0);
 	buf_release(&memory);
 	free(path);
+	author_sign(&contender->fs->authors, &contender->author, &request);
 	submit(contender, &request, on_created);
 	if (!contender->is_asking)
 		return;
@@ -594,6 +595,7 @@ static void send_delete(struct contender *contender)
 		return;
 	}
 	zk_request_delete(&request, bytes_of_text(contender->path), -1);
+	author_sign(&contender->fs->authors, &contender->author, &request);
 	submit(contender, &request, on_deleted);
 }
 
@@ -644,6 +646,7 @@ struct contender *contender_new(struct fs *fs, const struct contest *contest,
 	if (contest->beside)
 		contender->beside = bytes_dup(zk_path_name(contender_path(contest->beside)));
 	contender->who = mem_strdup(contest->who);
+	contender->author = contest->author;
 	contender->then = then;
 	contender->data = data;
 	make_id(contender);
@@ -661,6 +664,7 @@ struct contender *contender_share(struct contender *contender)
 {
 	ASSERT(contender->state == HELD);
 	contender->sharer_count++;
+	contender->author.is_known = false;
 	return contender;
 }
 

@@ -1,6 +1,7 @@
 #ifndef FS_CONTENDER_H
 #define FS_CONTENDER_H
 
+#include "fs/host/author.h"
 #include "src/base/bytes.h"
 
 struct contender_name;
@@ -46,6 +47,7 @@ struct contest {
 	bool may_wait;
 	const struct contender *beside; /* held by the caller, and not waited for; or NULL */
 	const char *who;                /* for people: kazoo's contenders() shows it */
+	struct author author;           /* of its znode's create and delete */
 };
 
 /*

@@ -45,6 +45,7 @@ struct contender {
 	struct grant *grant; /* ENDING: held, and GRANT_RELEASING; or NULL */
 	int failed;          /* an errno to tell when the timer runs */
 	char *who;
+	struct author author;   /* unknown once it is shared */
 	contender_then_fn then; /* NULL once it has run */
 	void *data;
 };

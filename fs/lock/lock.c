@@ -448,6 +448,7 @@ static void contend(struct lock *lock)
 		.exclusive = exclusive,
 		.may_wait = lock->may_wait,
 		.beside = find_own(lock, !exclusive),
+		.author = lock->author,
 	};
 	char *who;
 
@@ -504,6 +505,7 @@ static void take(struct request *request, struct handle *handle, const struct lo
 		.since_ms = msec_wall(),
 		.process = process_group_of_thread(request->caller.thread),
 		.opener = handle->viewer.process,
+		.author = *request_author(request),
 	};
 	list_init(&lock->callers);
 	list_append(&file->locks, &lock->link);

@@ -21,6 +21,7 @@ struct lock {
 	enum lock_state state;
 	struct lock_owner owner;
 	struct lock_ranges ranges;
+	struct author author;
 	bool may_wait;
 	msec_t since_ms; /* the wall clock at the request, and then at the grant */
 	bool is_lost;    /* the loss has been logged */

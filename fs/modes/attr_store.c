@@ -144,6 +144,7 @@ static void send_notice(struct store *store)
 	notice_build(&request,
 		     store->notices_in_parent ? zk_path_parent(path_of(store)) : path_of(store),
 		     &notice);
+	author_sign(&fs->authors, &store->change.author, &request);
 	if (fetch_submit(fs, &request, on_notice, store, NULL) == 0)
 		store->pending++;
 }
@@ -216,6 +217,7 @@ static void send_all(struct store *store, const struct znode *znode)
 	/* After a lost connection the path may name another znode, with the same aversion. */
 	request.connection_bound = true;
 	request.losses = store->losses;
+	author_sign(&fs->authors, &store->change.author, &request);
 	error = fetch_submit(fs, &request, on_set, store, NULL);
 	if (error) {
 		finish(store, -error);

@@ -261,7 +261,8 @@ static void store(void *data, int error)
 
 	if (request->answered) {
 		query_end(query); /* the caller has been told that nothing was done */
-	} else if (due_defer(node, &request->caller, &query->change.attrs)) {
+	} else if (due_defer(node, &request->caller, request_author(request),
+			     &query->change.attrs)) {
 		on_stored(query, 0);
 	} else if (!node->attached) {
 		query_fail(query, ESTALE);
@@ -353,6 +354,7 @@ static void change_attrs(struct request *request, struct node *node, const struc
 	struct query *query = query_begin(request, node);
 
 	query->change.attrs = *change;
+	query->change.author = *request_author(request);
 	query->change.distrusts_cache = change->has & ATTRS_MODE;
 	if (change->has == ATTRS_MODE) {
 		query->change.ends_edit = is_own_successor(node, &request->caller);
@@ -383,7 +385,7 @@ static void set_attrs(struct request *request, struct node *node, struct attrs c
 	if (node->kind == NODE_DATA || !change.has) {
 		attr_get(request, node);
 	} else if (temporary_may_defer(request->fs, node, &request->caller, &change)) {
-		temporary_defer(request->fs, node, &change);
+		temporary_defer(request->fs, node, request_author(request), &change);
 		request_reply_attr(request, node);
 	} else {
 		change_attrs(request, node, &change);

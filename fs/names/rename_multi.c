@@ -157,6 +157,7 @@ static void keep_time(struct renaming *renaming)
 	const struct attr_change change = {
 		.attrs = renaming->attrs,
 		.mzxid = renaming->set_mzxid,
+		.author = *request_author(renaming->request),
 		.follows_mv = true,
 		.aversion = renaming->set_aversion,
 	};

@@ -15,6 +15,7 @@
 #include "src/base/mem.h"
 #include "src/zk/client_outcome.h"
 #include "src/zk/code.h"
+#include "src/zk/opcode.h"
 
 static void free_if_done(struct request *request)
 {
@@ -226,6 +227,13 @@ void request_awaits_change(struct request *request, const char *path)
 	request->awaits_readers |= path != NULL;
 }
 
+const struct author *request_author(struct request *request)
+{
+	if (!request->author.is_known && !request->answered)
+		request->author = author_find(&request->fs->authors, &request->caller);
+	return &request->author;
+}
+
 struct request *request_hold(struct request *request)
 {
 	request->in_flight++;
@@ -304,6 +312,8 @@ bool request_submit(struct request *request, struct zk_request *zk_request, requ
 	*submission = (struct submission){.request = request, .then = then, .data = data};
 	if (zk_change_read(zk_request->opcode, zk_request_body(zk_request), &change))
 		submission->path = bytes_dup(change.path);
+	if (zk_opcode_is_write(zk_request->opcode))
+		author_sign(&request->fs->authors, request_author(request), zk_request);
 	request_hold(request);
 	error = submission->path ? prepare_change(submission, zk_request) : 0;
 	if (!error)

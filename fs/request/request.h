@@ -35,6 +35,7 @@ struct request {
 	struct fs *fs;
 	fuse_req_t fuse;
 	struct viewer caller;
+	struct author author; /* see request_author */
 	struct grants grants; /* the locks that its changes depend on */
 	struct node *dirs[2];
 	struct node *inode;
@@ -77,6 +78,9 @@ bool request_is_overdue(const struct request *request);
  * it sets awaits_readers.
  */
 void request_awaits_change(struct request *request, const char *path);
+
+/* Return the caller as the author of changes. request_submit names it by itself. */
+const struct author *request_author(struct request *request);
 
 /* Keep the request while something other than request_submit will come back to it. */
 struct request *request_hold(struct request *request);

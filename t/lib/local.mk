@@ -5,6 +5,7 @@ EXTRA_DIST += \
 	%D%/apache-data.py \
 	%D%/apache-keys.py \
 	%D%/apache-keys.txt \
+	%D%/authors.sh \
 	%D%/browser.py \
 	%D%/budget.sh \
 	%D%/clickhouse.py \

@@ -38,6 +38,11 @@ static struct {
 	void *data;
 } sent;
 
+const struct author *request_author(struct request *asking)
+{
+	return &asking->author;
+}
+
 struct request *request_hold(struct request *held)
 {
 	return held;
