@@ -4,9 +4,9 @@
 #include <linux/fuse.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/past/old.h"
 #include "fs/past/past.h"
+#include "src/zk/name.h"
 
 static const struct {
 	const char *name;

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/base/name.h"
 #include "fs/check.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
@@ -42,6 +41,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum {

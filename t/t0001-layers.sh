@@ -33,7 +33,7 @@ replica/driver	src/base src/zk src/tls src/io src/client src/sasl replica/quorum
 replica/zkfsd	src/base src/zk src/tls src/io src/client replica/tree replica/store replica/history replica/config replica/system replica/data replica/driver
 fs/base		src/base src/zk src/client
 fs/host		src/base src/zk src/sasl src/client fs/base
-fs/cache	src/base src/zk fs/base
+fs/cache	src/base src/zk src/client fs/base
 fs/inode	src/base src/zk fs/host fs/cache
 fs/core		src/base src/zk src/client fs/inode
 fs/modes	src/base src/zk src/client fs/core
@@ -83,7 +83,7 @@ zab_parts='election_trace election_votes election_send formation candidacy elect
 # The mount's modules from the bottom up, each folder before its modules.
 fs_parts='
 base/
-	stored_name name attrs value reply protect grant join
+	attrs value reply grant join
 host/
 	process helper invalidator call options signals caller_mounts command_line program
 	configured mountpoint service report new_calls author
@@ -475,7 +475,7 @@ test_expect_success 'a new call, callback, hook or module is found' - <<\EOT
 	printf '\tcall_later(lock_release, fs);\n' >>fs/handle/draft.c &&
 	sed -i 's/^struct fs {$/&\n\tvoid (*on_new)(struct fs *fs);\n\tznode_then_fn seen;/' fs/core/fs.h &&
 	printf 'static pause_fn hook;\nvoid set_hook(pause_fn new_hook)\n{\n}\n' >>fs/inode/retry.c &&
-	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/base/name.c &&
+	printf 'struct step {\n\tvoid (*own)(void);\n};\n' >>fs/base/value.c &&
 	echo >fs/core/new.c &&
 	find_tangles fs | LC_ALL=C sort >actual &&
 	cat >expected <<-\END &&

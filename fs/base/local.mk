@@ -2,11 +2,8 @@ fs_libfs_a_SOURCES += \
 	%D%/attrs.c %D%/attrs.h \
 	%D%/grant.c %D%/grant.h \
 	%D%/join.c %D%/join.h \
-	%D%/name.c %D%/name.h \
 	%D%/options.h \
 	%D%/path_map.h \
-	%D%/protect.c %D%/protect.h \
 	%D%/reply.c %D%/reply.h \
-	%D%/stored_name.c %D%/stored_name.h \
 	%D%/times.h \
 	%D%/value.c %D%/value.h

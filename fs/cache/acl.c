@@ -9,9 +9,9 @@
 
 #include <stdlib.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/rename_marker.h"
 

@@ -282,7 +282,7 @@ bool znode_is_unlistable(const struct znode *znode);
 
 /*
  * Whether the znode is shown as a directory: it has children other than lock contenders
- * (fs/base/name.h), or null data, or znode_is_empty_dir, or its stored type says so. A znode that
+ * (src/zk/name.h), or null data, or znode_is_empty_dir, or its stored type says so. A znode that
  * can't be read is a file unless it has children.
  */
 bool znode_is_shown_as_dir(const struct cache *cache, const struct znode *znode);

@@ -1,9 +1,9 @@
 /* What watch events and the replies to own writes do to the cache. */
 #include "fs/cache/cache_impl.h"
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/cache/name_set.h"
+#include "src/client/protect.h"
 #include "src/zk/path.h"
 
 /* ---- events ---- */

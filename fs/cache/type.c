@@ -1,7 +1,7 @@
 /* Whether a znode is shown as a file or as a directory. */
 #include "fs/cache/cache_impl.h"
 
-#include "fs/base/name.h"
+#include "src/zk/name.h"
 
 static bool all_are_contenders(const struct znode *znode)
 {

@@ -6,9 +6,9 @@
 
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum {

@@ -73,7 +73,7 @@ enum { CONFINE_LOGGED_MAX = 10, CONFINE_PERIOD_MS = 10 * 60 * 1000 };
  *  3. What a server reply or a watch event says is stored (fs/cache) before
  *     anybody is told of it: a racing LOOKUP must see the new state.
  *  4. A znode path is the server's full path, the chroot included. Only
- *     fs/base/name.h knows how names are shown.
+ *     src/zk/name.h knows how names are shown.
  *
  * The code has its own word for some usual ones:
  *

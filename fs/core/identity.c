@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/core/fs.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/digest.h"
 #include "src/zk/rename_marker.h"

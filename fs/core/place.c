@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "fs/inode/zkfs_dir.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 struct search {

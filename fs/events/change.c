@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/cache/listing.h"
 #include "fs/cache/root.h"
 #include "fs/core/fs.h"
@@ -16,6 +15,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 

@@ -1,7 +1,6 @@
 /* One-shot watches, for watch=nodes and for servers without recursive ones. */
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/cache/announced.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
@@ -9,6 +8,7 @@
 #include "fs/events/change_impl.h"
 #include "fs/events/inject.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 

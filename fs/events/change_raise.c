@@ -1,7 +1,6 @@
 /* What a change means for the kernel. */
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/cache/root.h"
 #include "fs/core/fs.h"
 #include "fs/core/inval.h"
@@ -13,6 +12,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 static struct node *live_dir(struct fs *fs, struct bytes path)

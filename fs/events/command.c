@@ -2,13 +2,13 @@
 
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "fs/core/place.h"
 #include "fs/request/shown.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
+#include "src/zk/name.h"
 
 /* ---- queues ---- */
 

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/events/change_impl.h"
 #include "src/base/log.h"
@@ -12,6 +11,7 @@
 #include "src/client/client.h"
 #include "src/zk/changed.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 static void advance(struct compare *compare);

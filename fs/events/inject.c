@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/cache/znode.h"
 #include "fs/core/inval.h"
 #include "fs/core/place.h"
@@ -16,6 +15,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* A request that waits until the notifier is done with its file. */

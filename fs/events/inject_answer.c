@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/base/name.h"
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
 #include "fs/request/shown.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* fi->fh of the handles that the notifier has opened. */

@@ -6,10 +6,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "fs/base/name.h"
 #include "fs/core/place.h"
 #include "fs/events/command.h"
 #include "fs/events/inject.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 static struct node *hold_aside(struct fs *fs)

@@ -1,9 +1,9 @@
 /* Queueing the commands for the notifier. Changes are merged, or left out when too many wait. */
-#include "fs/base/name.h"
 #include "fs/core/inval.h"
 #include "fs/core/place.h"
 #include "fs/events/inject_impl.h"
 #include "fs/events/overflow.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 static void put(struct inject *inject, struct command *command)

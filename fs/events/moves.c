@@ -2,13 +2,13 @@
 
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/core/fs.h"
 #include "fs/events/change_impl.h"
 #include "fs/events/former.h"
 #include "fs/events/inject.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 
 #include "fs/base/path_map.h"
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/file/handle.h"
 #include "fs/request/request.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"

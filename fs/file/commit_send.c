@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -16,6 +15,7 @@
 #include "fs/file/due.h"
 #include "fs/file/tether.h"
 #include "src/base/log.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 
 /* ---- sending ---- */

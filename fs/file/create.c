@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/events/change.h"
 #include "fs/events/inject.h"
@@ -18,6 +17,7 @@
 #include "fs/file/ttl.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 
 static void open_missing(struct opening *opening);
 
@@ -432,7 +432,7 @@ void file_create(struct request *request, struct node *dir, const char *shown_na
 	opening->path = bytes_dup(path);
 	if (mode)
 		opening->mode = *mode;
-	/* A znode of that name would be shown escaped (fs/base/name.h). */
+	/* A znode of that name would be shown escaped (src/zk/name.h). */
 	opening->is_data = strcmp(shown_name, ".data") == 0;
 	opening->is_mknod = !fi;
 	birth_move(birth, &opening->birth);

@@ -1,9 +1,9 @@
 #ifndef FS_NODE_H
 #define FS_NODE_H
 
-#include "fs/base/name.h"
 #include "fs/cache/cache.h"
 #include "fs/host/process.h"
+#include "src/zk/name.h"
 
 struct file;
 struct queue;

@@ -7,7 +7,6 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/file/file.h"
 #include "fs/request/timer.h"
@@ -16,6 +15,7 @@
 #include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 

@@ -18,7 +18,7 @@ struct zk_request;
  *	<32 hex digits>__lock__0000000012	exclusive: waits for all before it
  *	<32 hex digits>__rlock__0000000013	shared: waits for the exclusive ones
  *
- * They also wait for Curator's contenders (fs/base/name.h), but those do not wait for them.
+ * They also wait for Curator's contenders (src/zk/name.h), but those do not wait for them.
  *
  * Each waits for the end of its predecessor alone, so an unlock wakes one. A free lock takes one
  * round trip, because the list is requested together with the create. Only a list grants the lock,

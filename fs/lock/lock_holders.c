@@ -4,10 +4,10 @@
 #include <stdlib.h>
 
 #include "fs/base/join.h"
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* With these limits, the lines fit into an attribute. */

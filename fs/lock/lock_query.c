@@ -2,10 +2,10 @@
 #include <fcntl.h>
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/lock/lock_impl.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/when.h"
 

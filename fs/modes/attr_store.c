@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
 #include "fs/core/inval.h"
@@ -12,6 +11,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/client/client.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
 #include "fs/cache/root.h"
 #include "fs/modes/privacy.h"
 #include "src/base/log.h"
 #include "src/client/client.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/keeper.h"
 #include "src/zk/path.h"

@@ -1,6 +1,6 @@
 #include "fs/modes/privacy.h"
 
-#include "fs/base/protect.h"
+#include "src/client/protect.h"
 #include "src/zk/path.h"
 
 /* An ACL that is being written. */

@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum { VISITS_MAX = 128, TRIES_MAX = 100 };

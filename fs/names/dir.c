@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/names/gone.h"
 #include "fs/names/stream.h"
@@ -12,6 +11,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 
 enum {
 	/* The largest number of entries in an answer. It fills the 32 KiB buffer of readdir(3). */

@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/file/access.h"
 #include "fs/file/ttl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
 

@@ -3,8 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/name.h"
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
 #include "fs/core/place.h"
@@ -17,7 +15,9 @@
 #include "fs/names/edit.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum { LINK_TRIES_MAX = 100 };

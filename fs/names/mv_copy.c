@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
@@ -14,7 +12,9 @@
 #include "fs/names/skip.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/list_limit.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum { VISITS_MAX = 128 };

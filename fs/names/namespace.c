@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
 #include "fs/core/place.h"
@@ -18,6 +17,7 @@
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* The number of tries of an rmdir whose directory's data is changed meanwhile. */

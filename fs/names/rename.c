@@ -6,7 +6,7 @@
  *	absent        create target with the value and the ACL, delete source
  *	a file        set target to the value, delete source
  *	a file with   delete target, create it with the value and the ACL, delete source:
- *	more readers  a multi can't hold a setACL (fs/base/protect.h)
+ *	more readers  a multi can't hold a setACL (src/client/protect.h)
  *	a file with   the same, with the target's permissions and the source's attributes
  *	another mode
  *	or owner
@@ -40,8 +40,6 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/name.h"
-#include "fs/base/protect.h"
 #include "fs/cache/listing.h"
 #include "fs/core/inval.h"
 #include "fs/core/place.h"
@@ -52,7 +50,9 @@
 #include "fs/names/gone.h"
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 static void release(struct renaming *renaming)

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
 #include "fs/core/inval.h"
@@ -18,6 +17,7 @@
 #include "fs/names/namespace.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 

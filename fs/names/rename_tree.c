@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/core/inval.h"
 #include "fs/events/change.h"
@@ -31,6 +30,7 @@
 #include "src/base/assert.h"
 #include "src/base/mem.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 #include "src/zk/stamp.h"
 

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 #include "src/zk/quota_text.h"

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "fs/base/name.h"
 #include "fs/core/place.h"
 #include "fs/file/file.h"
 #include "fs/inode/zkfs_dir.h"
 #include "fs/past/at.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* The dots, .data, and a few unborn files or those of .zkfs. */

@@ -4,14 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
-#include "fs/base/protect.h"
 #include "fs/base/reply.h"
 #include "fs/file/file.h"
 #include "fs/file/ttl.h"
 #include "fs/names/skip.h"
 #include "src/base/assert.h"
 #include "src/base/mem.h"
+#include "src/client/protect.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum {

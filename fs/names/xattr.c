@@ -9,7 +9,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/core/place.h"
 #include "fs/events/change.h"
@@ -23,6 +22,7 @@
 #include "src/base/mem.h"
 #include "src/base/mount_table.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* XATTR_SIZE_MAX of the kernel. */

@@ -8,9 +8,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "fs/base/name.h"
 #include "fs/request/confine.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* An open file or directory. It reads on even if the history is trimmed meanwhile. */

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "fs/base/name.h"
 #include "fs/past/ask.h"
 #include "fs/past/at.h"
 #include "fs/past/latest.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 struct lookup {

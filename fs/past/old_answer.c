@@ -9,11 +9,11 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "fs/past/ask.h"
 #include "fs/past/latest.h"
 #include "src/base/mem.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 enum {

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "fs/base/reply.h"
 #include "fs/cache/root.h"
 #include "src/base/mem.h"
 #include "src/base/text.h"
 #include "src/zk/code.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 /* A link has no children, so only the deepest znode that exists on the path can be one. */

@@ -2,10 +2,10 @@
 
 #include <stdlib.h>
 
-#include "fs/base/name.h"
 #include "fs/events/change.h"
 #include "src/base/mem.h"
 #include "src/io/loop.h"
+#include "src/zk/name.h"
 
 struct herd {
 	struct fs *fs;

@@ -4,7 +4,7 @@
 
 #include "src/base/mem.h"
 #include "src/cli/command.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/cli/rights.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"

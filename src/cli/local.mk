@@ -34,10 +34,10 @@ src_cli_libcli_a_SOURCES = \
 	%D%/old_members.c %D%/old_members.h \
 	%D%/past.c %D%/past.h \
 	%D%/past_log.c %D%/past_log.h \
+	%D%/plan.h %D%/plan_counter.c %D%/plan_guard.c %D%/plan_mode.c %D%/plan_order.c \
+	%D%/plan_request.c %D%/plan_retry.c %D%/plan_send.c %D%/plan_survey.c %D%/plan_version.c \
 	%D%/profile.c %D%/profile.h \
-	%D%/revert.h %D%/revert_counter.c %D%/revert_guard.c %D%/revert_mode.c %D%/revert_plan.c \
-	%D%/revert_replan.c %D%/revert_request.c %D%/revert_send.c %D%/revert_survey.c \
-	%D%/revert_hint.c %D%/revert_version.c \
+	%D%/revert_hint.c \
 	%D%/rights.c %D%/rights.h \
 	%D%/session.c %D%/session.h \
 	%D%/settings.c %D%/settings.h \

@@ -4,7 +4,7 @@
  * needs the moment before the first of them.
  */
 #include "src/cli/past_log.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/opcode.h"
 
 /* Deletes of one session belong together unless so much time passes between them. */

@@ -36,6 +36,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/largest.c %D%/largest.h \
 	%D%/list_limit.c %D%/list_limit.h \
 	%D%/load.c %D%/load.h \
+	%D%/name.c %D%/name.h \
 	%D%/opcode.c %D%/opcode.h \
 	%D%/past.c %D%/past.h \
 	%D%/path.c %D%/path.h \
@@ -46,6 +47,7 @@ src_zk_libzk_a_SOURCES = \
 	%D%/rename_marker.c %D%/rename_marker.h \
 	%D%/shed.c %D%/shed.h \
 	%D%/stamp.c %D%/stamp.h \
+	%D%/stored_name.c %D%/stored_name.h \
 	%D%/unreported.h \
 	%D%/version.c %D%/version.h \
 	%D%/when.c %D%/when.h \

@@ -1,8 +1,8 @@
 #include "t/unit/lib/cmocka.h"
 
 #include "fs/base/attrs.h"
-#include "fs/base/protect.h"
 #include "fs/host/options.h"
+#include "src/client/protect.h"
 
 static struct attrs parsed(const char *text)
 {

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/name.h"
 #include "src/base/prng.h"
+#include "src/zk/name.h"
 #include "src/zk/path.h"
 
 #define HEX40 "0123456789abcdef0123456789abcdef01234567"

@@ -7,7 +7,7 @@
 
 #include "src/base/mem.h"
 #include "src/base/number.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/code.h"
 #include "src/zk/first_version.h"
 

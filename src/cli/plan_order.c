@@ -11,7 +11,7 @@
 
 #include "src/base/mem.h"
 #include "src/cli/command.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/opcode.h"
 
 static struct revert_step *add_step(struct revert *revert, enum revert_verb verb,

@@ -1,7 +1,7 @@
 /* Which local users the stored modes of a znode's two sides admit on a mount. */
 #include <sys/stat.h>
 
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 
 static bool restricts(const struct attrs *attrs)
 {

@@ -1,6 +1,6 @@
-#include "fs/base/protect.h"
+#include "src/client/protect.h"
 
-#include "fs/base/attrs.h"
+#include "src/client/attrs_entry.h"
 
 bool protect_entry_is_masked(const struct zk_acl *acl)
 {

@@ -14,17 +14,17 @@
  * Every other name, whatever percent signs it has, is shown as it is: so each
  * name has one shown form, and each shown form that fits means one name.
  */
-#include "fs/base/name.h"
+#include "src/zk/name.h"
 
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "fs/base/stored_name.h"
 #include "src/base/assert.h"
 #include "src/base/number.h"
 #include "src/zk/opcode.h"
+#include "src/zk/stored_name.h"
 
 enum { SHA1_SIZE = 20, SHA1_HEX_SIZE = 2 * SHA1_SIZE };
 

@@ -1,7 +1,7 @@
 /* The steps become transactions: one multi if they fit, and otherwise a series. */
 #include <stdlib.h>
 
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
 #include "src/zk/opcode.h"

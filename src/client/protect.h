@@ -1,5 +1,5 @@
-#ifndef FS_PROTECT_H
-#define FS_PROTECT_H
+#ifndef CLIENT_PROTECT_H
+#define CLIENT_PROTECT_H
 
 #include "src/zk/acl.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 

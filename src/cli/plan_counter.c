@@ -5,7 +5,7 @@
  */
 #include "src/base/number.h"
 #include "src/cli/past_log.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
 #include "src/zk/opcode.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "src/cli/command.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/counter.h"
 #include "src/zk/first_version.h"
 #include "src/zk/opcode.h"

@@ -1,5 +1,5 @@
-#ifndef FS_STORED_NAME_H
-#define FS_STORED_NAME_H
+#ifndef ZK_STORED_NAME_H
+#define ZK_STORED_NAME_H
 
 #include "src/base/bytes.h"
 

@@ -3,7 +3,7 @@
 
 #include "src/base/mem.h"
 #include "src/cli/command.h"
-#include "src/cli/revert.h"
+#include "src/cli/plan.h"
 #include "src/zk/code.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"

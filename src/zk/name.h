@@ -1,5 +1,5 @@
-#ifndef FS_NAME_H
-#define FS_NAME_H
+#ifndef ZK_NAME_H
+#define ZK_NAME_H
 
 #include "src/base/bytes.h"
 
@@ -11,7 +11,7 @@
  * shown as "%2E", and a name that looks like such an escape gets "25" behind its
  * '%'. Other percent signs stay: "50%25" is the name "50%25".
  *
- * What ZooKeeper takes in no name is stored in another form (fs/base/stored_name.h).
+ * What ZooKeeper takes in no name is stored in another form (src/zk/stored_name.h).
  *
  * A name that no file can have, or whose shown form is longer than 255 bytes, is
  * shown as its first bytes, cut at a character, then "%~" and the 40 hex digits

@@ -1,4 +1,4 @@
-#include "fs/base/stored_name.h"
+#include "src/zk/stored_name.h"
 
 #include <stdlib.h>
 #include <string.h>
