@@ -558,7 +558,8 @@ static void init_fs(struct mount *mount)
 	fs->files = files_new(fs);
 	fs->files->admission = admit_new(fs);
 	predecessors_init(&fs->names.predecessors);
-	identity_init(&fs->identity, options);
+	identity_init(&fs->identity, options->auths, options->auth_count, options->cert,
+		      options->sasl);
 	author_cache_init(&fs->authors);
 	fs->locks.contenders = contenders_new(fs);
 	fs->kernel.wait_max_ms = mountpoint_request_max_ms();

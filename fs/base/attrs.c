@@ -83,18 +83,6 @@ bool attrs_are_shown_alike(const struct attrs *a, const struct attrs *b)
 	       (a->is_protected == b->is_protected || (a->has & ATTRS_MODE));
 }
 
-mode_t attrs_usual_mode(enum attrs_type type)
-{
-	return type == ATTRS_DIR ? 0755 : 0644;
-}
-
-bool attrs_are_private(const struct attrs *attrs)
-{
-	mode_t needed = attrs->type == ATTRS_DIR ? S_IROTH | S_IXOTH : S_IROTH;
-
-	return (attrs->has & ATTRS_MODE) && (attrs->mode & needed) != needed;
-}
-
 bool attrs_are_blank(const struct attrs *attrs)
 {
 	return !attrs->has && !attrs->narrowing.world_perms && !attrs->is_protected;

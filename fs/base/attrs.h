@@ -24,12 +24,6 @@ struct attrs attrs_shown(const struct attrs *stored, enum attrs_type type,
 /* Whether all mounts show the same type, mode, owner and group for both. */
 bool attrs_are_shown_alike(const struct attrs *a, const struct attrs *b);
 
-/* The mode that the umask 022 gives, and that mounts without options show. */
-mode_t attrs_usual_mode(enum attrs_type type);
-/*
- * Whether the mode keeps other users from reading a file, or from listing or entering a directory.
- */
-bool attrs_are_private(const struct attrs *attrs);
 /* Whether they tell nothing but what holds for an open znode without an entry. */
 bool attrs_are_blank(const struct attrs *attrs);
 

@@ -111,7 +111,7 @@ struct fs {
 	struct node_table *nodes;
 	struct ahead ahead;
 	struct fresh fresh;
-	struct identity identity;
+	struct own_identity identity;
 	struct author_cache authors;
 	struct budget budget;
 	struct incidents incidents;

@@ -1,191 +1,22 @@
 #include "fs/core/identity.h"
 
-#include <stdlib.h>
-#include <string.h>
-
-#include "fs/base/reply.h"
 #include "fs/core/fs.h"
-#include "src/client/protect.h"
 #include "src/zk/code.h"
-#include "src/zk/digest.h"
-#include "src/zk/rename_marker.h"
 
-/* Return the "user:password" of an option auth, or NULL for another scheme. */
-static const char *digest_login(const char *auth)
+static void on_answer(const struct zk_reply *reply, void *data)
 {
-	static const char scheme[] = "digest:";
-
-	return strncmp(auth, scheme, strlen(scheme)) == 0 ? auth + strlen(scheme) : NULL;
-}
-
-/* The server replaces the scheme "auth" by all identities of the session. */
-static struct zk_acl auth_entry(int32_t perms)
-{
-	return (struct zk_acl){perms, bytes_of_text("auth"), bytes_of("", 0)};
-}
-
-/* ---- the login ---- */
-
-void identity_init(struct identity *identity, const struct fs_options *options)
-{
-	const char *login = NULL;
-
-	*identity = (struct identity){.is_settled = !options->sasl};
-	buf_init(&identity->id, SIZE_MAX); /* an option or a reply bounds it */
-	for (size_t i = 0; i < options->auth_count && !login; i++)
-		login = digest_login(options->auths[i]);
-	if (!login)
-		return;
-	identity->entry = auth_entry(ZK_PERM_ALL);
-	identity->is_settled = (options->auth_count == 1 && !options->cert && !options->sasl) ||
-			       !zk_digest_append(&identity->id, bytes_of_text(login), EVP_sha1());
-	if (identity->is_settled)
-		return;
-	identity->entry.scheme = bytes_of_text("digest");
-	identity->entry.id = buf_bytes(&identity->id);
-}
-
-void identity_release(struct identity *identity)
-{
-	buf_release(&identity->id);
-}
-
-/* A server with another digestAlg would lock the mount out of its own files. */
-static void on_digest_probed(const struct zk_reply *reply, void *data)
-{
-	struct identity *identity = data;
-	int32_t code;
-	size_t at;
-
-	if (reply_multi_errno(reply, &code, &at) == 0 || at == 0)
-		return;
-	identity->is_settled = true;
-	if (code == ZK_NOAUTH)
-		identity->entry = auth_entry(ZK_PERM_ALL);
-}
-
-/* The multi always fails: with NOAUTH if the session may not read a znode with the entry. */
-static void build_digest_probe(const struct fs *fs, struct zk_request *ret_request)
-{
-	char *path = notice_path(bytes_of_text(fs->root_path), &(struct rename_marker){0});
-	struct buf memory;
-
-	buf_init(&memory, SIZE_MAX); /* an option bounds it */
-	zk_acl_write(&memory, &fs->identity.entry);
-	zk_request_multi_begin(ret_request);
-	zk_request_multi_create(ret_request, bytes_of_text(path), bytes_of("", 0),
-				&(struct zk_acls){1, buf_bytes(&memory)}, 0);
-	zk_request_multi_check(ret_request, bytes_of_text(path), INT32_MIN);
-	zk_request_multi_end(ret_request);
-	ret_request->intent = ZK_INTENT_AGAIN;
-	buf_release(&memory);
-	free(path);
-}
-
-/* Only the server knows the name, because it may remove the host or the realm of a principal. */
-static void on_who_am_i(const struct zk_reply *reply, void *data)
-{
-	struct identity *identity = data;
-	struct jute_reader body = reply->body;
-	struct zk_client_info info;
-
-	if (reply_errno(reply) != 0 || identity->is_settled)
-		return;
-	for (int32_t count = jute_read_int(&body); count > 0; count--) {
-		zk_client_info_read(&body, &info);
-		if (body.error)
-			return;
-		if (!bytes_equal_text(info.scheme, "sasl") || info.user.size <= 0)
-			continue;
-		identity->is_settled = true;
-		if (memchr(info.user.data, '/', bytes_size(info.user)))
-			return;
-		buf_append(&identity->id, info.user.data, bytes_size(info.user));
-		identity->entry = (struct zk_acl){ZK_PERM_ALL, bytes_of_text("sasl"),
-						  buf_bytes(&identity->id)};
-		return;
-	}
+	if (reply->outcome == ZK_OUTCOME_REPLIED && reply->code == ZK_OK)
+		identity_take_answer(data, reply->body);
 }
 
 void identity_ask(struct fs *fs)
 {
-	bool has_digest = identity_entry(&fs->identity);
 	struct zk_request request;
 
 	if (fs->identity.is_settled)
 		return;
-	if (has_digest)
-		build_digest_probe(fs, &request);
-	else
-		zk_request_who_am_i(&request);
+	identity_build_question(&fs->identity, bytes_of_text(fs->root_path), &request);
 	request.connection_bound = true;
 	/* After a failure, the next connection asks again. */
-	(void)fetch_submit(fs, &request, has_digest ? on_digest_probed : on_who_am_i, &fs->identity,
-			   NULL);
-}
-
-/* ---- the session in an ACL ---- */
-
-/* These are the values of digestAlg. */
-static bool is_digest_of(const char *login, struct bytes id)
-{
-	const EVP_MD *algorithms[] = {EVP_sha1(), EVP_sha256(), EVP_sha3_256()};
-	bool matches = false;
-	struct buf own;
-
-	buf_init(&own, SIZE_MAX); /* an option bounds it */
-	for (size_t i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]) && !matches; i++) {
-		buf_reset(&own);
-		matches = zk_digest_append(&own, bytes_of_text(login), algorithms[i]) &&
-			  bytes_equal(buf_bytes(&own), id);
-	}
-	buf_release(&own);
-	return matches;
-}
-
-bool identity_is_own(const struct fs_options *options, const struct zk_acl *acl)
-{
-	for (size_t i = 0; i < options->auth_count; i++) {
-		const char *login = digest_login(options->auths[i]);
-
-		if (login && bytes_equal_text(acl->scheme, "digest") &&
-		    bytes_begins_with(acl->id, bytes_of(login, strcspn(login, ":") + 1)) &&
-		    (protect_entry_is_masked(acl) || is_digest_of(login, acl->id)))
-			return true;
-	}
-	return false;
-}
-
-struct own_perms identity_perms(const struct fs_options *options, const struct zk_acls *acls)
-{
-	struct own_perms perms = {.certain = protect_perms_of_world(acls)};
-	struct zk_acl acl;
-
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (bytes_equal_text(acl.scheme, "auth") || identity_is_own(options, &acl))
-			perms.certain |= acl.perms;
-		else if (!bytes_equal_text(acl.scheme, "digest"))
-			perms.possible |= acl.perms;
-	}
-	perms.possible |= perms.certain;
-	return perms;
-}
-
-/* A masked digest can't be copied, but the server fills in the session's own for "auth". */
-struct zk_acls identity_copy_acls(const struct fs_options *options, const struct zk_acls *acls,
-				  struct buf *memory)
-{
-	struct zk_acl acl;
-	int32_t count = 0;
-
-	buf_reset(memory);
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (protect_entry_is_masked(&acl) && !identity_is_own(options, &acl))
-			continue;
-		if (protect_entry_is_masked(&acl))
-			acl = auth_entry(acl.perms);
-		zk_acl_write(memory, &acl);
-		count++;
-	}
-	return (struct zk_acls){count, buf_bytes(memory)};
+	(void)fetch_submit(fs, &request, on_answer, &fs->identity, NULL);
 }

@@ -218,7 +218,7 @@ static void probe_create(struct checking *checking)
 
 void access_learn_created(struct fs *fs, struct bytes path, const struct zk_acls *acls)
 {
-	if (identity_perms(fs->options, acls).certain & ZK_PERM_WRITE)
+	if (identity_perms(&fs->identity, acls).certain & ZK_PERM_WRITE)
 		access_learn(fs, path, ZK_PERM_WRITE);
 	access_learn(fs, zk_path_parent(path), ZK_PERM_CREATE);
 }

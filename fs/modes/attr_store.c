@@ -287,7 +287,7 @@ static void choose_acls(struct store *store, const struct znode *znode, bool set
 		sets_mode ? has_private_mode || privacy_is_inside(fs, path_of(store)) ||
 				    privacy_has_unknown_cause(fs, path_of(store), &znode->attrs)
 			  : was_narrowed;
-	store->acls = privacy_apply(fs->options, holder, &znode->acl.list, &store->attrs,
+	store->acls = privacy_apply(&fs->identity, holder, &znode->acl.list, &store->attrs,
 				    store->is_private,
 				    (int32_t)((uint32_t)znode->stat.aversion + 1), &store->memory);
 	store->changes_perms = !protect_is_same(&store->acls, &znode->acl.list);

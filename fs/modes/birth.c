@@ -77,31 +77,10 @@ static void compose(struct birth *birth, const struct zk_acls *acls)
 	    (world_perms & ZK_PERM_READ) && (world_perms & ZK_PERM_WRITE))
 		holder = &world;
 	buf_init(&memory, SIZE_MAX);
-	birth->acls = privacy_apply(birth->fs->options, holder, acls, &birth->attrs,
+	birth->acls = privacy_apply(&birth->fs->identity, holder, acls, &birth->attrs,
 				    is_private(birth), 0, &memory);
 	buf_release(&birth->memory);
 	birth->memory = memory;
-}
-
-/*
- * A creator must be able to write its file and to set its mode. If the ACL may forbid that, both
- * are permitted to whoever could read the file and replace it anyway.
- */
-static struct zk_acls empower(const struct fs_options *options, const struct zk_acls *acls,
-			      struct buf *memory)
-{
-	const int32_t owning = ZK_PERM_WRITE | ZK_PERM_ADMIN;
-	const int32_t replacing = ZK_PERM_READ | ZK_PERM_CREATE | ZK_PERM_DELETE;
-	struct zk_acl acl;
-
-	if ((identity_perms(options, acls).certain & owning) == owning)
-		return *acls;
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if ((acl.perms & replacing) == replacing)
-			acl.perms |= owning;
-		zk_acl_write(memory, &acl);
-	}
-	return (struct zk_acls){acls->count, buf_bytes(memory)};
 }
 
 static void warn_of_hidden_acl(const char *dir_path, const char *consequence)
@@ -122,7 +101,7 @@ static int inherit(struct birth *birth, const char *dir_path, const struct zk_ac
 
 	buf_init(&copied, SIZE_MAX); /* a reply bounds both */
 	buf_init(&empowered, SIZE_MAX);
-	acls = identity_copy_acls(fs->options, of_dir, &copied);
+	acls = identity_copy_acls(&fs->identity, of_dir, &copied);
 	if (acls.count == 0) {
 		warn_of_hidden_acl(dir_path, "no file can be created in it");
 		buf_release(&copied);
@@ -134,11 +113,11 @@ static int inherit(struct birth *birth, const char *dir_path, const struct zk_ac
 	}
 	birth->attrs.narrowing =
 		acls.count == of_dir->count ? dir_attrs->narrowing : (struct narrowing){0};
-	acls = empower(fs->options, &acls, &empowered);
+	acls = identity_empower(&fs->identity, &acls, &empowered);
 	compose(birth, &acls);
 	birth->is_inherited = true;
 	birth->awaits_commit =
-		!(identity_perms(fs->options, &birth->acls).possible & ZK_PERM_WRITE);
+		!(identity_perms(&fs->identity, &birth->acls).possible & ZK_PERM_WRITE);
 	buf_release(&empowered);
 	buf_release(&copied);
 	return 0;

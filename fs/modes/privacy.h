@@ -2,20 +2,9 @@
 #define FS_PRIVACY_H
 
 #include "fs/core/fs.h"
+#include "src/client/privacy.h"
 
-/*
- * How modes and ACLs agree. A server knows no modes, and checks no directory on the way to a znode.
- * So the ACL of a znode is "narrowed" while its mode, or that of a directory above it, is private:
- * the mount's login (fs/core/identity.h) takes the place of world:anyone.
- *
- *	base        world:anyone:cdrwa, digest:app:HASH:r
- *	narrowed    digest:login:HASH:cdrwa, digest:app:HASH:r, and private=31.1.AVERSION
- *
- * The "base" is the ACL that was inherited or chosen. The stored attributes say how to restore it
- * (src/client/attrs_entry.h). A mount without a login narrows nothing.
- *
- * In the other direction, a znode with a protected base shows a private mode (fs/base/attrs.h).
- */
+/* Which ACLs a mount narrows (src/client/privacy.h), by the directories that it knows. */
 
 /* Return whether a directory above path has a private mode, as far as the cache knows. */
 bool privacy_is_inside(const struct fs *fs, struct bytes path);
@@ -26,25 +15,8 @@ bool privacy_is_inside(const struct fs *fs, struct bytes path);
 bool privacy_has_unknown_cause(const struct fs *fs, struct bytes path, const struct attrs *attrs);
 
 /*
- * In the following, attrs->narrowing describes acls. The results point into memory, which is
- * emptied first and must not hold acls.
- */
-
-/* Return the base, without the entry of the attributes. */
-struct zk_acls privacy_base(const struct zk_acls *acls, const struct attrs *attrs,
-			    struct buf *memory);
-
-/*
- * Return the ACL to store, with the attributes: narrowed for holder (which may be NULL) if
- * is_private, and otherwise the base. This updates attrs for a znode that will have that aversion.
- */
-struct zk_acls privacy_apply(const struct fs_options *options, const struct zk_acl *holder,
-			     const struct zk_acls *acls, struct attrs *attrs, bool is_private,
-			     int32_t aversion, struct buf *memory);
-
-/*
- * The same for a znode that a rename is about to create. Unless sets_mode, only a private directory
- * narrows an ACL that is not narrowed yet.
+ * privacy_apply for a znode that a rename is about to create. Unless sets_mode, only a private
+ * directory narrows an ACL that is not narrowed yet.
  */
 struct zk_acls privacy_for_move(const struct fs *fs, bool is_inside, const struct zk_acls *acls,
 				struct attrs *attrs, bool sets_mode, struct buf *memory);

@@ -213,7 +213,7 @@ static bool set_acl(struct visit *visit, const struct zk_get_acl_response *now, 
 	bool differs;
 
 	buf_init(&memory, SIZE_MAX); /* the reply bounds it */
-	acls = privacy_apply(fs->options, identity_entry(&fs->identity), &now->acls, attrs,
+	acls = privacy_apply(&fs->identity, identity_entry(&fs->identity), &now->acls, attrs,
 			     visit->walk->narrows, (int32_t)((uint32_t)now->stat.aversion + 1),
 			     &memory);
 	differs = !protect_is_same(&acls, &now->acls);

@@ -146,7 +146,7 @@ static void ask(struct asking question, struct zk_request *request)
 /* The session has read the ACL, so one of its entries applies. */
 static bool is_writing_in_doubt(const struct fs *fs, const struct zk_acls *acls)
 {
-	struct own_perms perms = identity_perms(fs->options, acls);
+	struct own_perms perms = identity_perms(&fs->identity, acls);
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
@@ -240,7 +240,7 @@ void edit_note_immovable(struct fs *fs, struct predecessor *file, struct bytes t
 	buf_init(&memory, SIZE_MAX); /* a reply bounds it */
 	if (may_be_backup_of(file, to) &&
 	    (file->stat.ephemeral_owner ||
-	     identity_copy_acls(fs->options, &file->acls, &memory).count < file->acls.count))
+	     identity_copy_acls(&fs->identity, &file->acls, &memory).count < file->acls.count))
 		note(fs, file, PREDECESSOR_PINNED, true);
 	buf_release(&memory);
 }
@@ -308,7 +308,7 @@ static bool has_several_identities(const struct fs_options *options)
 
 struct zk_acls edit_copy_acls(struct fs *fs, const struct predecessor *old, struct buf *memory)
 {
-	struct zk_acls acls = identity_copy_acls(fs->options, &old->acls, memory);
+	struct zk_acls acls = identity_copy_acls(&fs->identity, &old->acls, memory);
 
 	if (acls.count == 0)
 		edit_warn(fs, old->path,
@@ -343,7 +343,7 @@ struct attrs edit_old_attrs(const struct predecessor *old)
  */
 static int32_t perms_of_session(const struct fs *fs, const struct predecessor *old)
 {
-	struct own_perms perms = identity_perms(fs->options, &old->acls);
+	struct own_perms perms = identity_perms(&fs->identity, &old->acls);
 
 	if (old->is_writable || old->fate == PREDECESSOR_RENAMED)
 		return perms.possible;

@@ -265,7 +265,7 @@ static void compose(struct renaming *renaming, const struct zk_acls *acls,
 	attrs_stamp_new(attrs, to_path(renaming), renaming->value->size, 0);
 	buf_init(&memory, SIZE_MAX); /* replies bound it */
 	renaming->acls =
-		is_kept ? privacy_apply(fs->options, NULL, acls, attrs, true, 0, &memory)
+		is_kept ? privacy_apply(&fs->identity, NULL, acls, attrs, true, 0, &memory)
 			: privacy_for_move(fs,
 					   renaming->stays_closed ||
 						   privacy_is_inside(fs, to_path(renaming)),

@@ -342,7 +342,7 @@ static struct zk_acls acls_to_keep(const struct step *step, struct attrs *attrs,
 	bool stays_narrowed = attrs->narrowing.world_perms &&
 			      (attrs_are_private(attrs) || has_private_ancestor(step->item));
 
-	return privacy_apply(fs->options, is_inside ? identity_entry(&fs->identity) : NULL,
+	return privacy_apply(&fs->identity, is_inside ? identity_entry(&fs->identity) : NULL,
 			     &step->item->acls, attrs, is_inside || stays_narrowed, 0, memory);
 }
 

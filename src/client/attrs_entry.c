@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "src/base/mem.h"
 
@@ -170,6 +171,20 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 	memcpy(ret_text, text.data, size);
 	buf_release(&text);
 	return bytes_of(ret_text, size);
+}
+
+/* ---- modes ---- */
+
+mode_t attrs_usual_mode(enum attrs_type type)
+{
+	return type == ATTRS_DIR ? 0755 : 0644;
+}
+
+bool attrs_are_private(const struct attrs *attrs)
+{
+	mode_t needed = attrs->type == ATTRS_DIR ? S_IROTH | S_IXOTH : S_IROTH;
+
+	return (attrs->has & ATTRS_MODE) && (attrs->mode & needed) != needed;
 }
 
 /* ---- the entry in an ACL ---- */

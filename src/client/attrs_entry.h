@@ -23,7 +23,7 @@
  * the znode that it belongs to. After any client's write the stamp no longer matches, and the
  * znode's own mtime is shown.
  *
- * A private mode narrows the ACL (fs/modes/privacy.h). The field private=WORLD.ADDED.AVERSION says
+ * A private mode narrows the ACL (privacy.h). The field private=WORLD.ADDED.AVERSION says
  * how to undo that: the permissions that world:anyone had, and whether the first entry was added.
  * It holds only at that aversion, so an ACL that somebody has set since is never widened.
  *
@@ -65,6 +65,13 @@ struct attrs {
 	uint64_t stamp;  /* with mtime */
 	msec_t ctime_ms; /* of the last change of the attributes */
 };
+
+/* The mode that the umask 022 gives, and that mounts without options show. */
+mode_t attrs_usual_mode(enum attrs_type type);
+/*
+ * Whether the mode keeps other users from reading a file, or from listing or entering a directory.
+ */
+bool attrs_are_private(const struct attrs *attrs);
 
 /* ---- the text ---- */
 

@@ -7,6 +7,8 @@ src_client_libclient_a_SOURCES = \
 	%D%/config_values.c %D%/config_values.h \
 	%D%/ensemble_query.c %D%/ensemble_query.h \
 	%D%/ensemble_survey.c %D%/ensemble_survey.h \
+	%D%/identity.c %D%/identity.h \
+	%D%/privacy.c %D%/privacy.h \
 	%D%/protect.c %D%/protect.h \
 	%D%/word.c %D%/word.h
 

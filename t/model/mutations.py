@@ -75,7 +75,7 @@ MUTATIONS = {
     "chmod-of-directory-does-not-walk": Mutation(
         6, "fs/modes/attr_store.c", "!error && store->must_walk", "false"),
     "wider-mode-keeps-narrowing": Mutation(
-        6, "fs/modes/privacy.c", "result = base;", ""),
+        6, "src/client/privacy.c", "result = base;", ""),
     "protected-file-looks-public": Mutation(
         10, "fs/base/attrs.c", "stored->is_protected && !options->has_file_mode", "false"),
 }
