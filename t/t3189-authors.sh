@@ -77,6 +77,13 @@ test_expect_success 'attributes that are stored later, locks and notices keep th
 	test_cmp expected actual
 '
 
+test_expect_success 'a chmod is also the caller of the ACLs that it narrows below a directory' '
+	mount_for_now login "authfile=$PWD/alice.auth" &&
+	mkdir login/private && echo 1 | tee login/private/f &&
+	chmod 700 login/private &&
+	has_callers /private/f "create root tee" "setACL root chmod"
+'
+
 test_expect_success 'a commit names the writer, which has ended, and not who opens or closes' '
 	cli create /d/held old &&
 	{ by 1 /bin/echo written && test -z "$(cli get /d/held | grep written)"; } >m/d/held &&

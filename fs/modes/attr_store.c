@@ -90,8 +90,8 @@ static void finish(struct store *store, int error)
 		warn_of_skip(store);
 		end(store, 0);
 	} else if (!error && store->must_walk) {
-		privacy_walk(store->fs, path_of(store), store->is_private, store->old_mode, end,
-			     store);
+		privacy_walk(store->fs, path_of(store), store->is_private, store->old_mode,
+			     &store->change.author, end, store);
 	} else {
 		end(store, error);
 	}

@@ -30,6 +30,6 @@ struct zk_acls privacy_for_move(const struct fs *fs, bool is_inside, const struc
  * then gets 0 or the first errno, which has been logged. The walk goes on after a refusal.
  */
 void privacy_walk(struct fs *fs, struct bytes path, bool narrows, mode_t old_mode,
-		  void (*then)(void *data, int error), void *data);
+		  const struct author *author, void (*then)(void *data, int error), void *data);
 
 #endif

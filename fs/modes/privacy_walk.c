@@ -19,6 +19,7 @@ struct walk {
 	char *path;
 	bool narrows;
 	mode_t old_mode;
+	struct author author;
 	struct list waiting;  /* struct visit; the newest comes first, which keeps the list short */
 	unsigned visit_count; /* of those under way */
 	size_t changed_count;
@@ -219,6 +220,7 @@ static bool set_acl(struct visit *visit, const struct zk_get_acl_response *now, 
 	differs = !protect_is_same(&acls, &now->acls);
 	if (differs) {
 		zk_request_set_acl(&request, path_of(visit), &acls, now->stat.aversion);
+		author_sign(&visit->walk->fs->authors, &visit->walk->author, &request);
 		zk_request_expect(&request, path_of(visit), now->stat.czxid);
 		request.connection_bound = true;
 		end_if_failed(visit, submit(visit, &request, on_set));
@@ -259,7 +261,7 @@ static int read_acl(struct visit *visit)
 }
 
 void privacy_walk(struct fs *fs, struct bytes path, bool narrows, mode_t old_mode,
-		  void (*then)(void *data, int error), void *data)
+		  const struct author *author, void (*then)(void *data, int error), void *data)
 {
 	struct walk *walk = mem_alloc(sizeof(*walk));
 
@@ -267,6 +269,7 @@ void privacy_walk(struct fs *fs, struct bytes path, bool narrows, mode_t old_mod
 			      .path = bytes_dup(path),
 			      .narrows = narrows,
 			      .old_mode = old_mode,
+			      .author = *author,
 			      .visit_count = 1,
 			      .then = then,
 			      .data = data};
