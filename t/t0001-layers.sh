@@ -40,7 +40,7 @@ fs/modes	src/base src/zk src/client fs/core
 fs/handle	src/base src/zk fs/modes
 fs/request	src/base src/zk src/client fs/handle
 fs/events	src/base src/zk src/io src/client fs/request
-fs/file		src/base src/zk fs/events
+fs/file		src/base src/zk src/client fs/events
 fs/lock		src/base src/zk src/client fs/file
 fs/past		src/base src/zk src/client fs/events
 fs/names	src/base src/zk src/io src/client fs/lock fs/past

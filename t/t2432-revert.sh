@@ -12,7 +12,7 @@ test_expect_success 'revert -n prints the plan, and changes nothing' '
 	dump /app >mistake &&
 	cli revert -n /app "$moment" >out &&
 	lines "delete /app/new/child" "delete /app/new" "create /app/gone" "set /app/set" \
-		"create /app/gone/child" \
+		"@@ -1,1 +1,1 @@" -new +2 "create /app/gone/child" "@@ -0,0 +1,1 @@" +3 \
 		"Would revert /app to zxid $moment: 2 created, 2 deleted, 1 values and 0 ACLs set" >expected &&
 	test_cmp expected out &&
 	dump /app >actual &&

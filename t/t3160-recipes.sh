@@ -166,20 +166,6 @@ test_expect_success 'semaphore: a failed restart is repeated, a sick service kee
 	kill $(cat a/daemon b/daemon c/daemon)
 EOT
 
-test_expect_success 'mirror: the directory is the same, and what was so is not written' - <<\EOT
-	program a mirror.sh && program a mirror.py && mkdir -p srv/config &&
-	echo x >m1/config/stale && echo 1 >srv/config/web && echo 2 >'srv/config/name with blanks' && echo 3 >srv/config/old &&
-	sh a/mirror.sh && diff -r srv/config m1/config &&
-	was=$(zk stat /config/web mzxid) &&
-	echo 4 >'srv/config/name with blanks' && echo 5 >srv/config/new && rm srv/config/old &&
-	"$PYTHON" a/mirror.py && wait_for 5 'diff -r srv/config m1/config' &&
-	echo 6 >srv/config/new &&
-	watch out -e create -e moved_to -e delete m2/config &&
-	sh a/mirror.sh && diff -r srv/config m1/config && after_a_marker out m2/config &&
-	test_equal "" "$(cat out.before)" &&
-	test_equal "$was" "$(zk stat /config/web mzxid)"
-EOT
-
 test_expect_success 'backup: the restore puts back all but ephemerals' - <<\EOT
 	program a save.sh && program a load.sh &&
 	echo data >m1/web/.data && mkdir m1/web/null && touch m1/web/empty &&

@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='zkfs-recipes(7): a cluster-wide configuration directory, and switching its files at once'
+test_description='zkfs-recipes(7): a cluster-wide configuration directory, and publishing a checkout'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/ensemble.sh"
 test_skip_file_without FUSE,ROOT,XATTR
@@ -57,13 +57,14 @@ EOT
 publish () {
 	for file in key.pem cert.pem web.conf
 	do
-		echo "$2" >"$file" || return 1
+		echo "$2" >"checkout/$file" || return 1
 	done &&
-	on "$1" switch.sh
+	recipe switch.sh | sed "s|zkcli|$builddir/& -server $(address_of "$1") -authfile ../auth|" >switch &&
+	(cd checkout && sh ../switch)
 }
 
 test_expect_success 'a reader gets key, certificate and configuration of one version' - <<\EOT
-	mkdir bin &&
+	mkdir -p bin checkout/.git && echo old >checkout/removed &&
 	cat >bin/reload <<-END && chmod +x bin/reload &&
 		#!/bin/sh
 		files=\$(cat key.pem cert.pem web.conf) && echo \$files >>"$TEST_WORK/loaded"
@@ -71,10 +72,11 @@ test_expect_success 'a reader gets key, certificate and configuration of one ver
 	publish 1 1 &&
 	{ on 2 switched.sh & } &&
 	wait_for 10 'grep "1 1 1" loaded' &&
+	rm checkout/removed &&
 	publish 3 2 && wait_for 10 'grep "2 2 2" loaded' &&
 	publish 1 3 && publish 2 4 && publish 3 5 && wait_for 10 'grep "5 5 5" loaded' &&
 	! grep -v '^\(.\) \1 \1$' loaded &&
-	test_equal 2 "$(ls -d m3/etc/web.v.* | wc -l)" &&
+	test_equal "cert.pem key.pem web.conf" "$(ls -A m3/etc/web | xargs)" &&
 	as_nobody cat etc/web/cert.pem &&
 	test_fails_with "Permission denied" as_nobody cat etc/web/key.pem
 EOT

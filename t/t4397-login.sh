@@ -54,6 +54,13 @@ test_expect_success 'all nodes read a private file, and so does zkcli for root' 
 	stop_writer && store_files && each_node "reads_files \$node"
 '
 
+test_expect_success "a node's zkcli publishes a private file for all mounts, and undoes that" - <<\EOT
+	at zk1 "mkdir site && echo key >site/key && chmod 600 site/key && zkcli -q apply site /site" >out &&
+	test_equal key "$(at zk2 cat /zk/site/key)" &&
+	at zk1 zkcli -q getAcl /site/key >acl && test_grep private= acl && ! grep -e world -e x509 acl &&
+	at zk3 "zkcli -q $(sed -n 's/^To undo it, run: //p' out)" && at zk1 test ! -e /zk/site
+EOT
+
 test_expect_success "a group that may use the node's certificate does not get the login" '
 	at zk2 "chgrp 65534 /etc/zkfs/client.pem && chmod g+r /etc/zkfs/client.pem" &&
 	keeps_out_users zk2

@@ -286,11 +286,11 @@ static struct rename_marker marker_with(const struct renaming *renaming, uint64_
 }
 
 /* Create and delete a znode, and free its path. */
-static void add_brief_znode(struct zk_request *zk_request, char *path)
+static void add_brief_znode(struct zk_request *zk_request, char *path, const char *value)
 {
 	const struct zk_acls open = zk_acls_open();
 
-	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of("", 0), &open, 0);
+	zk_request_multi_create(zk_request, bytes_of_text(path), bytes_of_text(value), &open, 0);
 	zk_request_multi_delete(zk_request, bytes_of_text(path), -1);
 	free(path);
 }
@@ -300,7 +300,8 @@ static void add_marker(const struct renaming *renaming, struct zk_request *zk_re
 	struct rename_marker marker =
 		marker_with(renaming, rename_marker_hash(from_path(renaming)));
 
-	add_brief_znode(zk_request, rename_marker_path(to_path(renaming), &marker));
+	add_brief_znode(zk_request, rename_marker_path(to_path(renaming), &marker),
+			edit_is_temporary(renaming->moved) ? RENAME_MARKER_OF_TEMPORARY : "");
 }
 
 static void add_notice(const struct renaming *renaming, struct zk_request *zk_request)
@@ -308,7 +309,7 @@ static void add_notice(const struct renaming *renaming, struct zk_request *zk_re
 	struct rename_marker notice =
 		marker_with(renaming, notice_hash_of_target(to_path(renaming)));
 
-	add_brief_znode(zk_request, notice_path(zk_path_parent(to_path(renaming)), &notice));
+	add_brief_znode(zk_request, notice_path(zk_path_parent(to_path(renaming)), &notice), "");
 }
 
 static void build(struct renaming *renaming, struct zk_request *ret_request)

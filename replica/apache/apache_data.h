@@ -105,7 +105,8 @@ struct apache_base {
 	 * (ZOOKEEPER-4541).
 	 */
 	bool has_gap;
-	bool has_data;     /* the snapshot has more than a new server's tree */
+	bool has_partial_end; /* after a crash, or in a copy that was cut short */
+	bool has_data;        /* the snapshot has more than a new server's tree */
 	zxid_t named_zxid; /* the last transaction by the snapshot's contents; 0 if it names none */
 	struct apache_digest digest; /* the snapshot's */
 	/* Set by apache_data_apply_logs: the last comparison with one of Apache's digests. */

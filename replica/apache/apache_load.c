@@ -405,7 +405,8 @@ static int read_file(struct chain *chain, const struct apache_file_name *file, b
 	if (end == APACHE_LOG_DAMAGED && is_last)
 		return -EBADMSG;
 	chain->is_strict = end == APACHE_LOG_DAMAGED;
-	if (end != APACHE_LOG_WHOLE && is_last)
+	chain->base->has_partial_end = end != APACHE_LOG_WHOLE && is_last;
+	if (chain->base->has_partial_end)
 		log_warn("takeover", "%s ends in a partial entry, which is skipped", file->path);
 	return 0;
 }

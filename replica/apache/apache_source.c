@@ -25,6 +25,7 @@ static int finish(const struct apache_data *data, struct apache_base *base, int6
 		.tree = base->tree,
 		.epoch = number_max(epoch, zxid_epoch(tree_zxid(base->tree))),
 		.contradicts_digest = base->comparison == APACHE_DIGEST_DIFFERS,
+		.has_partial_end = base->has_partial_end,
 	};
 	return 0;
 }

@@ -10,6 +10,7 @@
 struct apache_source {
 	struct tree *tree;       /* its zxid is at least every czxid, mzxid and pzxid in it */
 	int64_t epoch;           /* the highest of the tree's zxid and the folder's epoch files */
+	bool has_partial_end;    /* as in struct apache_base */
 	bool contradicts_digest; /* the tree does not have the source's digest; the log says so too
 				  */
 };

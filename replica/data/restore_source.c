@@ -191,7 +191,10 @@ static int load_apache(const char *path, const struct config *config, bool exten
 	int error = apache_source_load(path, log, extended_types, &source, ret_error);
 
 	if (!error)
-		*ret_source = (struct restore_source){.tree = source.tree, .epoch = source.epoch};
+		*ret_source = (struct restore_source){.tree = source.tree,
+						      .epoch = source.epoch,
+						      .is_doubtful = source.has_partial_end ||
+								     source.contradicts_digest};
 	free(log);
 	return error;
 }

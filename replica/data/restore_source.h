@@ -14,6 +14,7 @@ struct restore_source {
 	struct data_summary summary; /* Only restore_source_summarize sets it. */
 	int64_t epoch;               /* the highest that the source knows */
 	zxid_t last_zxid;  /* If the tree ends before it, the writes up to here are missing. */
+	bool is_doubtful;  /* Apache's log ends in a partial entry, or contradicts its digests. */
 	struct error flaw; /* Why it had to be read as a live copy (live_copy.h), or empty. */
 };
 

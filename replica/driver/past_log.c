@@ -8,6 +8,7 @@
 #include "replica/server/author.h"
 #include "src/zk/caller.h"
 #include "src/zk/opcode.h"
+#include "src/zk/rename_marker.h"
 
 enum {
 	PAGE_COUNT_MAX = 512,
@@ -34,6 +35,8 @@ struct listing {
 	struct past_inquiry *inquiry;
 	struct undo_log_query query;
 	struct directory directories[DIRECTORIES_KEPT]; /* by their depth */
+	struct buf last_caller; /* of the last change that was listed, as is the next */
+	session_id_t last_session_id;
 };
 
 /* ---- names ---- */
@@ -128,8 +131,27 @@ static enum zk_past_session_end session_end_of(const struct undo_log_change *cha
 							      : ZK_PAST_SESSION_ENDED;
 }
 
-static void append(struct past_inquiry *inquiry, const struct undo_log_change *found)
+static enum zk_past_kinship compare_callers(struct listing *listing,
+					    const struct undo_log_change *change)
 {
+	bool is_same = change->session_id == listing->last_session_id &&
+		       bytes_equal(change->caller, buf_bytes(&listing->last_caller));
+	bool is_known = bytes_size(change->caller) > 0 && listing->last_caller.size > 0 &&
+			!bytes_ends_with(change->caller, bytes_of_text(" "));
+
+	listing->last_session_id = change->session_id;
+	buf_reset(&listing->last_caller);
+	buf_append(&listing->last_caller, change->caller.data, bytes_size(change->caller));
+	if (!is_known)
+		return ZK_PAST_CALLER_UNKNOWN;
+	return is_same && !bytes_ends_with(change->caller, bytes_of_text(" " ZK_CALLER_SHELL))
+		       ? ZK_PAST_SAME_CALLER
+		       : ZK_PAST_OTHER_CALLER;
+}
+
+static void append(struct listing *listing, const struct undo_log_change *found)
+{
+	struct past_inquiry *inquiry = listing->inquiry;
 	bool sets_value = found->opcode == ZK_OP_CREATE || found->opcode == ZK_OP_SET_DATA;
 	bool is_erased = found->place.zxid < past_erased_until(inquiry->job, found->path);
 	struct zk_past_change change = {
@@ -146,6 +168,7 @@ static void append(struct past_inquiry *inquiry, const struct undo_log_change *f
 		.user = BYTES_NULL,
 		.program = BYTES_NULL,
 		.session_end = session_end_of(found),
+		.kinship = compare_callers(listing, found),
 	};
 
 	if (inquiry->job->sees_authors) {
@@ -155,6 +178,17 @@ static void append(struct past_inquiry *inquiry, const struct undo_log_change *f
 	}
 	zk_past_change_write(&inquiry->scratch, &change);
 	inquiry->answer.log.changes.count++;
+}
+
+/* An undo must know that it sees a whole transaction. With another path, this would tell names. */
+static void note_hidden(struct past_inquiry *inquiry, const struct undo_log_change *change)
+{
+	const struct zk_past_question *question = &inquiry->question;
+	struct rename_marker notice;
+
+	if (question->path.size == 1 && question->first_zxid == question->cursor.zxid &&
+	    change->place.zxid == question->first_zxid && !notice_parse(change->path, &notice))
+		inquiry->answer.log.has_hidden = true;
 }
 
 static bool is_page_over(const struct past_inquiry *inquiry)
@@ -213,7 +247,9 @@ static int fill_page(struct listing *listing)
 		if (is_seen < 0)
 			return is_seen;
 		if (is_seen)
-			append(inquiry, &change);
+			append(listing, &change);
+		else
+			note_hidden(inquiry, &change);
 	} while (!is_page_over(inquiry));
 	return result;
 }
@@ -278,7 +314,9 @@ int past_read_log(struct past_inquiry *inquiry)
 	}
 	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
 		buf_init(&listing.directories[i].path, SIZE_MAX);
+	buf_init(&listing.last_caller, SIZE_MAX);
 	result = fill_page(&listing);
+	buf_release(&listing.last_caller);
 	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
 		buf_release(&listing.directories[i].path);
 	if (result < 0)

@@ -66,12 +66,13 @@ const char command_line_usage[] =
 	"  --import DIR         convert the Apache ZooKeeper data in DIR/version-2\n"
 	"  --export DIR         write the data to DIR/version-2 for Apache ZooKeeper\n"
 	"\n"
-	"For programs that start a server, such as zkfs:\n"
+	"For other programs, such as zkfs:\n"
 	"  --control-fd N       stop when the pipe at descriptor N is closed\n"
 	"  --port-fd N          write the client addresses to descriptor N when listening\n"
 	"  --mount-fd N         also serve the server's user and root on TCP socket N\n"
 	"  --mount-tls          accept TLS on that socket too\n"
 	"  --mount-log          first write the log and pid file names to --port-fd\n"
+	"  --dump PATH SOURCE   write a subtree of SOURCE for zkcli revert --from\n"
 	"\n"
 	"  --version            print the version\n"
 	"  -h, --help           print this help\n"
@@ -102,6 +103,7 @@ static const struct option known_options[] = {
 	{"check", no_argument, NULL, OPTION_CHECK},
 	{"strict", no_argument, NULL, OPTION_STRICT},
 	{"get", required_argument, NULL, OPTION_GET},
+	{"dump", required_argument, NULL, OPTION_DUMP},
 	{"log", no_argument, NULL, OPTION_LOG},
 	{"log-format", required_argument, NULL, OPTION_LOG_FORMAT},
 	{"log-level", required_argument, NULL, OPTION_LOG_LEVEL},

@@ -44,6 +44,7 @@ enum {
 	OPTION_CHECK,
 	OPTION_STRICT,
 	OPTION_GET,
+	OPTION_DUMP,
 	OPTION_LOG_LEVEL,
 	OPTION_LOG_FORMAT
 };
@@ -53,7 +54,7 @@ struct command_line {
 	char **operands;
 	int operand_count;
 	const char *key;   /* of --get */
-	const char *dir;   /* of --backup, --salvage, --restore, --import and --export */
+	const char *dir;   /* of --backup, --salvage, --restore, --import, --export and --dump */
 	int64_t epoch_min; /* of --restore and --recover; 0: none */
 	bool has_when;     /* --at, of --backup */
 	struct zk_when when;

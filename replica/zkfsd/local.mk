@@ -4,6 +4,7 @@ replica_zkfsd_libzkfsd_a_SOURCES = \
 	%D%/by_hand.c %D%/by_hand.h \
 	%D%/check.c %D%/check.h \
 	%D%/command_line.c %D%/command_line.h \
+	%D%/dump.c %D%/dump.h \
 	%D%/log_print.c %D%/log_print.h \
 	%D%/run_as.c %D%/run_as.h \
 	%D%/status.c %D%/status.h

@@ -28,6 +28,7 @@
 #include "replica/zkfsd/by_hand.h"
 #include "replica/zkfsd/check.h"
 #include "replica/zkfsd/command_line.h"
+#include "replica/zkfsd/dump.h"
 #include "replica/zkfsd/log_print.h"
 #include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
@@ -474,6 +475,8 @@ static int run_command(struct command_line *options)
 		return check_print_key(options->operands[0], options->key);
 	case OPTION_LOG:
 		return log_print(options->operands);
+	case OPTION_DUMP:
+		return dump_print(options->dir, options->operands[0]);
 	case OPTION_VERSION:
 		printf("zkfsd %s (Zookeeper version: %s)\n", PACKAGE_VERSION, fourletter_version());
 		return 0;

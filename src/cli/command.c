@@ -13,6 +13,7 @@
 #include "src/cli/past.h"
 #include "src/cli/rights.h"
 #include "src/zk/code.h"
+#include "src/zk/unreported.h"
 
 static const struct option options_add_watch[] = {{.name = "m", .has_value = true}, {0}};
 static const struct option options_config[] = {{.name = "s"}, {.name = "w"}, {.name = "c"}, {0}};
@@ -60,9 +61,17 @@ static const struct option options_removewatches[] = {{.name = "c"},
 						      {0}};
 static const struct option options_revert[] = {{.name = "n"},
 					       {.name = "-missing"},
-					       {.name = "-exclude", .has_value = true},
 					       {.name = "-force"},
+					       {.name = "-exclude", .has_value = true},
+					       {.name = "-from", .has_value = true},
 					       {0}};
+static const struct option options_apply[] = {{.name = "n"},
+					      {.name = "-check"},
+					      {.name = "-delete"},
+					      {.name = "-force"},
+					      {.name = "-exclude", .has_value = true},
+					      {0}};
+static const struct option options_undo[] = {{.name = "n"}, {.name = "-force"}, {0}};
 static const struct option options_set[] = {
 	{.name = "s"}, {.name = "v", .has_value = true}, {.name = "b"}, {.name = "i"}, {0}};
 static const struct option options_set_acl[] = {
@@ -91,6 +100,15 @@ const struct command commands[] = {
 	 .operands_min = 1,
 	 .operands_max = 2,
 	 .run = command_addauth},
+	{.name = "apply",
+	 .usage = "[-n | --check] [--delete] [--exclude path]... [--force] directory path",
+	 .options = options_apply,
+	 .operands_min = 2,
+	 .operands_max = 2,
+	 .run = command_apply,
+	 .writes = true,
+	 .dry_run = "n",
+	 .is_extension = true},
 	{.name = "close", .usage = "", .run = command_close},
 	{.name = "compare",
 	 .usage = "[path]",
@@ -268,10 +286,11 @@ const struct command commands[] = {
 	 .writes = true,
 	 .is_extension = true},
 	{.name = "revert",
-	 .usage = "[-n] [--missing] [--exclude path]... [--force] path when",
+	 .usage = "[-n] [--missing] [--exclude path]... [--force] {path when | --from source path}",
 	 .options = options_revert,
-	 .operands_min = 2,
+	 .operands_min = 1,
 	 .operands_max = 2,
+	 .instead_of_operand = "-from",
 	 .run = command_revert,
 	 .writes = true,
 	 .dry_run = "n",
@@ -349,6 +368,15 @@ const struct command commands[] = {
 	 .options = options_top,
 	 .run = command_top,
 	 .is_extension = true},
+	{.name = "undo",
+	 .usage = "[-n] [--force] zxid...",
+	 .options = options_undo,
+	 .operands_min = 1,
+	 .operands_max = SIZE_MAX,
+	 .run = command_undo,
+	 .writes = true,
+	 .dry_run = "n",
+	 .is_extension = true},
 	{.name = "version", .usage = "", .run = command_version},
 	{.name = "whoami", .usage = "", .run = command_whoami},
 	{.name = NULL},
@@ -403,6 +431,8 @@ static bool is_write(const struct command *command, const struct arguments *argu
 {
 	if (command->run == command_grants)
 		return arguments_have(arguments, "-force");
+	if (command->run == command_apply && arguments_have(arguments, "-check"))
+		return false;
 	return command->writes &&
 	       !(command->dry_run && arguments_have(arguments, command->dry_run));
 }
@@ -449,8 +479,11 @@ static int run_found(struct shell *shell, const struct command *command, const s
 	if (status == SHELL_OK && !command->is_local && arguments.count > 0)
 		past_pin(shell, arguments.operands[0], &moment);
 	shell->need = (struct shell_need){.right = needed_right(command, &arguments)};
+	shell->progress_ms = msec_monotonic();
+	shell->tick_ms = 0;
 	if (status == SHELL_OK)
 		status = command->run(shell, &arguments);
+	shell_end_progress(shell);
 	past_unpin(shell, &moment);
 	members_close(shell);
 	if (rights_explain_refusal(shell) && status == SHELL_OK)
@@ -539,6 +572,18 @@ bool command_is_public(const struct zk_acls *acls)
 		if ((acl.perms & ZK_PERM_READ) && bytes_equal_text(acl.scheme, "world"))
 			return true;
 	return false;
+}
+
+bool command_is_zkfsd(struct session *session)
+{
+	struct zk_request request;
+	struct answer answer;
+	int32_t code;
+
+	zk_request_unreported(&request);
+	code = session_ask(session, &request, &answer);
+	answer_release(&answer);
+	return code == ZK_OK;
 }
 
 bool command_exists(struct shell *shell, struct bytes path)

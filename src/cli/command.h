@@ -55,8 +55,8 @@ command_function command_get_acl, command_set_acl, command_replace_id;
 command_function command_delquota, command_listquota, command_setquota;
 /* command_watch.c */
 command_function command_add_watch, command_removewatches;
-/* command_log.c, command_revert.c */
-command_function command_erase, command_log, command_revert;
+/* Each has a file of its name. */
+command_function command_apply, command_erase, command_log, command_revert, command_undo;
 /* command_compare.c */
 command_function command_compare;
 /* command_grants.c */
@@ -90,6 +90,9 @@ void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 struct zk_acls command_world_acls(int32_t perms, struct buf *memory);
 /* Whether the ACL lets everybody read. */
 bool command_is_public(const struct zk_acls *acls);
+
+/* Whether the server is a zkfsd, which may be sent extensions that others would not ignore. */
+bool command_is_zkfsd(struct session *session);
 
 /* Both take a whole path. The second is false if it has no quota that can be read. */
 struct quota;

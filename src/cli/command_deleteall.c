@@ -19,7 +19,6 @@
 #include "src/zk/code.h"
 #include "src/zk/list_limit.h"
 #include "src/zk/path.h"
-#include "src/zk/unreported.h"
 
 enum {
 	BATCH_DEFAULT = 1000,
@@ -31,7 +30,6 @@ enum {
 	UNSURVEYED_COUNT_MAX = 10000,
 	ROUND_COUNT_MAX = 100000,
 	DELETE_SIZE = 16, /* A transaction needs this much for a delete, besides its path. */
-	PROGRESS_INTERVAL_MS = 200,
 };
 
 enum listed { LISTED_NOTHING, LISTED_PART, LISTED_ALL };
@@ -63,8 +61,6 @@ struct deletion {
 	int32_t failed_code;
 	size_t deleted_count;
 	bool has_lost_batch;
-	bool shows_progress;
-	msec_t shown_ms; /* It is 0 while the terminal shows no progress. */
 };
 
 static void push(struct places *places, char *path)
@@ -87,39 +83,14 @@ static const struct zk_client *client_of(const struct deletion *deletion)
 	return client_session(session_client(deletion->session));
 }
 
-/* ---- progress ---- */
-
-static void show_progress(struct deletion *deletion)
+static void show_progress(const struct deletion *deletion)
 {
-	msec_t now_ms = loop_now_ms(&deletion->shell->loop);
-
-	if (!deletion->shows_progress ||
-	    (deletion->shown_ms && now_ms - deletion->shown_ms < PROGRESS_INTERVAL_MS))
-		return;
-	deletion->shown_ms = now_ms;
-	fprintf(stderr, "\rDeleted %zu of at least %zu znodes", deletion->deleted_count,
-		deletion->known_count);
-}
-
-static void end_progress(const struct deletion *deletion)
-{
-	if (deletion->shown_ms)
-		fputs("\r\033[K", stderr);
+	if (isatty(STDERR_FILENO)) /* Scripts may compare what a command of Apache's prints. */
+		shell_show_progress(deletion->shell, "Deleted", deletion->deleted_count,
+				    deletion->known_count);
 }
 
 /* ---- the survey ---- */
-
-static bool may_limit_lists(struct session *session)
-{
-	struct zk_request request;
-	struct answer answer;
-	int32_t code;
-
-	zk_request_unreported(&request);
-	code = session_ask(session, &request, &answer);
-	answer_release(&answer);
-	return code == ZK_OK;
-}
 
 static void discover(struct deletion *deletion, char *path)
 {
@@ -234,9 +205,8 @@ static int rehearse(struct shell *shell, const char *whole)
 	struct deletion rehearsal = {
 		.shell = shell,
 		.session = shell->session,
-		.limits_lists = may_limit_lists(shell->session),
+		.limits_lists = command_is_zkfsd(shell->session),
 		.is_rehearsal = true,
-		.shows_progress = isatty(STDERR_FILENO),
 		.known_count = 1,
 	};
 	int status;
@@ -247,7 +217,6 @@ static int rehearse(struct shell *shell, const char *whole)
 		release_places(&rehearsal.round);
 		show_progress(&rehearsal);
 	}
-	end_progress(&rehearsal);
 	status = rehearsal.failed_code == ZK_OK ? SHELL_OK : fail_survey(&rehearsal);
 	release_places(&rehearsal.stack);
 	return status;
@@ -346,7 +315,6 @@ static int delete_in_rounds(struct deletion *deletion)
 		release_places(round);
 		survey(deletion);
 	}
-	end_progress(deletion);
 	if (deletion->failed_code == ZK_OK && round->count == 0)
 		return SHELL_OK;
 	status = deletion->failed_code != ZK_OK ? fail_survey(deletion)
@@ -397,7 +365,7 @@ static int run_deletion(struct deletion *deletion, const char *whole, int64_t co
 
 	if (remove_at_once(deletion, whole, number_min(count_max, UNSURVEYED_COUNT_MAX), &status))
 		return status;
-	deletion->limits_lists = may_limit_lists(deletion->session);
+	deletion->limits_lists = command_is_zkfsd(deletion->session);
 	discover(deletion, mem_strdup(whole));
 	survey(deletion);
 	count_max = number_min(count_max, atomic_count_max(deletion));
@@ -420,7 +388,6 @@ static int delete_subtree(struct shell *shell, const char *path, const char *who
 		.path = path,
 		.batch_count_max = count_max ? (size_t)count_max : BATCH_DEFAULT,
 		.known_count = 1,
-		.shows_progress = isatty(STDERR_FILENO),
 	};
 	int status = run_deletion(&deletion, whole, count_max ? count_max : INT32_MAX);
 

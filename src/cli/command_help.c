@@ -7,6 +7,7 @@
 #define WATCH "  -w          set a watch, which reports the next change\n"
 #define IF    "  -v VERSION  fail unless the znode has this version\n"
 #define INPUT "  -i          read the value from standard input, instead of data\n"
+#define PLAN  "  -n          print the plan with the differences, and change nothing\n"
 #define QUOTA                                                                                      \
 	"  -n, -b      the soft limit on znodes or bytes: the server logs a warning\n"             \
 	"  -N, -B      the hard limit on znodes or bytes: the server refuses the write\n"
@@ -14,6 +15,12 @@
 static const char *const descriptions[][2] = {
 	{"addWatch", "Reports every change of a znode, by default with all znodes below it.\n"},
 	{"addauth", "Adds an identity to the session, as in: addauth digest user:password\n"},
+	{"apply",
+	 "Makes a subtree equal to a local directory, in one transaction. Skips .git.\n" PLAN
+	 "  --check     change nothing; exit with 1 if they differ, and 2 after an error\n"
+	 "  --delete    also remove the znodes that the directory lacks\n"
+	 "  --exclude   leave this subtree, or names like this pattern, alone; can be repeated\n"
+	 "  --force     continue although it takes several transactions\n"},
 	{"close", "Closes the session. Its ephemeral znodes are deleted.\n"},
 	{"compare", "Lists the znodes that differ between the servers in -server.\n"},
 	{"config", "Prints the members of the ensemble.\n"
@@ -83,9 +90,10 @@ static const char *const descriptions[][2] = {
 	 "Replaces an identity in all ACLs of a subtree, and keeps its permissions.\n"},
 	{"revert",
 	 "Makes a subtree what it was at a zxid (0x1a), a time (2026-12-24T18:00:00Z) or an\n"
-	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are left alone.\n"
-	 "  -n          print the plan, and change nothing\n"
-	 "  --missing   only bring back deleted znodes, whatever other clients are writing\n"
+	 "age (90s, 10m, 2h, 1d). Ephemeral znodes are left alone.\n" PLAN
+	 "  --from      take it from a backup, a data directory, or the ensemble HOST:PORT\n"
+	 "  --missing   only bring back deleted znodes, whatever other clients are "
+	 "writing\n"
 	 "  --exclude   leave this subtree alone; can be repeated\n"
 	 "  --force     continue although a sequence number may repeat, or a file become "
 	 "readable\n"},
@@ -111,6 +119,9 @@ static const char *const descriptions[][2] = {
 	{"top", "Shows the requests of the last minute by subtree, client address and session,\n"
 		"added up over all servers of the connect string.\n"
 		"  -n rows     so many rows in each table; the default is 10\n"},
+	{"undo",
+	 "Inverts these transactions, unless a later one has changed the same znodes.\n" PLAN
+	 "  --force     also undo those later changes\n"},
 	{"version", "Prints the version of ZooKeeper that this shell implements.\n"},
 	{"whoami", "Prints the identities that the server knows for this session.\n"},
 };

@@ -59,10 +59,7 @@ static void write_difference(struct buf *out, const struct past_answer sides[2],
 		buf_init(&memory[i], SIZE_MAX);
 		texts[i] = text_of(&sides[i], parts, &memory[i]);
 	}
-	if (show_is_text(texts[0]) && show_is_text(texts[1]))
-		diff_write(out, texts[0], texts[1]);
-	else if (!bytes_equal(texts[0], texts[1]))
-		buf_append_text(out, "(Binary values differ)\n");
+	diff_write_values(out, texts[0], texts[1]);
 	for (int i = 0; i < 2; i++)
 		buf_release(&memory[i]);
 }

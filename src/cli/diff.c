@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "src/base/mem.h"
+#include "src/cli/show.h"
 
 enum { CONTEXT = 3, TABLE_CELLS_MAX = 4 << 20 };
 
@@ -155,4 +156,12 @@ void diff_write(struct buf *out, struct bytes before, struct bytes after)
 	free(script.steps);
 	free(script.old.items);
 	free(script.new.items);
+}
+
+void diff_write_values(struct buf *out, struct bytes before, struct bytes after)
+{
+	if (show_is_text(before) && show_is_text(after))
+		diff_write(out, before, after);
+	else if (!bytes_equal(before, after))
+		buf_append_text(out, "(Binary values differ)\n");
 }

@@ -9,5 +9,7 @@
  * memory are bounded: where thousands of lines differ, the diff is correct but not the shortest.
  */
 void diff_write(struct buf *out, struct bytes before, struct bytes after);
+/* The same for any two values. Binary ones that differ get one line. */
+void diff_write_values(struct buf *out, struct bytes before, struct bytes after);
 
 #endif

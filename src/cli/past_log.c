@@ -61,6 +61,7 @@ static int take_page(struct walker *walker, const struct past_answer *answer)
 	const struct zk_past_log *page = &answer->past.log;
 	struct zk_past_change change;
 
+	walker->log->has_hidden |= page->has_hidden;
 	for (size_t at = 0; zk_past_changes_next(&page->changes, &at, &change);) {
 		int status = is_too_old(walker->log, change.zxid, change.time_ms)
 				     ? PAST_LOG_STOP
@@ -197,7 +198,7 @@ int past_log_walk(struct shell *shell, struct past_log *log, past_log_visit *vis
 		.cursor = log->last_zxid ? zk_past_after(log->last_zxid) : ZK_PAST_NEWEST,
 		.first_zxid = log->first_zxid,
 	};
-	log->has_missed = log->is_exhausted = false;
+	log->has_missed = log->has_hidden = log->is_exhausted = false;
 	log->end = ZK_PAST_NO_MOMENT;
 	if (is_cut_off(members_get(shell, 0))) {
 		status = read_members(&walker, 1, is_described);

@@ -19,6 +19,7 @@ struct past_log {
 	 * time before the oldest history does not count.
 	 */
 	bool has_missed;
+	bool has_hidden;   /* as in struct zk_past_log */
 	bool is_exhausted; /* It ended because no member that was asked has older history. */
 	struct zk_past_moment end; /* That place, or ZK_PAST_NO_MOMENT if none has any history. */
 };

@@ -14,7 +14,7 @@ enum { SEQUENCE_SIZE = 10, ADVANCE_COUNT_MAX = 100000 };
 
 #define MAY_REPEAT "its sequence numbers may repeat, because "
 
-bool revert_is_numbered(const struct revert_znode *znode)
+bool plan_is_numbered(const struct plan_znode *znode)
 {
 	size_t size = strlen(znode->path);
 
@@ -22,15 +22,15 @@ bool revert_is_numbered(const struct revert_znode *znode)
 	       strspn(znode->path + size - SEQUENCE_SIZE, "0123456789") == SEQUENCE_SIZE;
 }
 
-static int32_t counter_of(const struct revert_side *side)
+static int32_t counter_of(const struct plan_side *side)
 {
-	return side->exists ? zk_counter_of(&side->znode.stat) : 0;
+	return side->exists ? zk_counter_of(&side->stat) : 0;
 }
 
-static int32_t highest_counter(const struct revert_znode *znode)
+static int32_t highest_counter(const struct plan_znode *znode)
 {
-	return (int32_t)number_max(znode->then.znode.lost_counter,
-				   number_max(counter_of(&znode->then), counter_of(&znode->now)));
+	return (int32_t)number_max(znode->wanted.lost_counter,
+				   number_max(counter_of(&znode->wanted), counter_of(&znode->now)));
 }
 
 static int skip_change(const struct zk_past_change *change, void *data)
@@ -39,104 +39,130 @@ static int skip_change(const struct zk_past_change *change, void *data)
 }
 
 /* Members that were down together have the same gap. The walk takes a path that has no changes. */
-static bool are_gaps_covered(struct revert *revert)
+static bool are_gaps_covered(struct plan *plan)
 {
 	struct past_log log = {.path = bytes_of_text(ZK_PAST_AT_PATH),
-			       .first_zxid = revert->then_zxid + 1};
+			       .first_zxid = plan->then_zxid + 1};
 
-	if (!revert->are_gaps_covered)
-		revert->are_gaps_covered =
-			past_log_walk(revert->shell, &log, skip_change, NULL) == SHELL_OK &&
+	if (!plan->are_gaps_covered)
+		plan->are_gaps_covered =
+			past_log_walk(plan->shell, &log, skip_change, NULL) == SHELL_OK &&
 			!log.has_missed;
-	return revert->are_gaps_covered;
+	return plan->are_gaps_covered;
 }
 
-void revert_complete_counter(struct revert *revert, struct revert_znode *znode)
+void plan_complete_counter(struct plan *plan, struct plan_znode *znode, zxid_t zxid)
 {
 	const struct zk_past_question question = {.kind = ZK_PAST_ZNODE,
-						  .when = {ZK_WHEN_ZXID, revert->then_zxid},
+						  .when = {ZK_WHEN_ZXID, zxid},
 						  .path = bytes_of_text(znode->path),
 						  .parts = ZK_PAST_COUNTER};
-	struct zk_past_znode *then = &znode->then.znode;
+	struct plan_side *wanted = &znode->wanted;
 	struct past_answer answer;
 	bool has_second = false;
 
-	if (!znode->then.exists || znode->is_left || then->flags == ZK_EPHEMERAL ||
-	    (znode->now.exists && znode->now.znode.stat.czxid == then->stat.czxid) ||
-	    (revert->is_unbroken && then->lost_counter >= 0))
+	if (wanted->flags == ZK_EPHEMERAL ||
+	    (znode->now.exists && znode->now.stat.czxid == wanted->stat.czxid) ||
+	    (plan->is_unbroken && wanted->lost_counter >= 0))
 		return;
-	for (size_t index = 0; past_ask_next(revert->shell, &index, &question, &answer);) {
+	for (size_t index = 0; past_ask_next(plan->shell, &index, &question, &answer);) {
 		if (answer.past.status == ZK_PAST_OK) {
-			then->lost_counter = (int32_t)number_max(then->lost_counter,
-								 answer.past.znode.lost_counter);
+			wanted->lost_counter = (int32_t)number_max(wanted->lost_counter,
+								   answer.past.znode.lost_counter);
 			has_second = true;
 		}
 		answer_release(&answer.wire);
 	}
-	if (then->lost_counter < 0 || revert->has_noted_gap ||
-	    (has_second && are_gaps_covered(revert)))
+	if (wanted->lost_counter < 0 || plan->has_noted_gap ||
+	    (has_second && are_gaps_covered(plan)))
 		return;
-	revert->has_noted_gap = true;
-	revert_warn(revert, znode,
-		    MAY_REPEAT "this server has a gap in its history; list all members in -server");
+	plan->has_noted_gap = true;
+	plan_warn(plan, znode,
+		  MAY_REPEAT "this server has a gap in its history; list all members in -server");
+}
+
+static int take_newest(const struct zk_past_change *change, void *data)
+{
+	*(zxid_t *)data = change->zxid;
+	return PAST_LOG_STOP;
+}
+
+/* Each search is a round trip, so one is made only where the application can have used numbers. */
+void plan_find_lost_counter(struct plan *plan, struct plan_znode *znode)
+{
+	const struct plan_znode *parent = &plan->znodes[znode->parent];
+	struct past_log log = {.path = bytes_of_text(znode->path), .last_zxid = plan->now_zxid};
+	struct zk_past_question question = {
+		.kind = ZK_PAST_ZNODE, .path = log.path, .parts = ZK_PAST_COUNTER};
+	struct past_answer answer;
+	zxid_t zxid = 0;
+
+	if (!plan->has_history || !plan_creates(znode) ||
+	    (counter_of(&znode->wanted) == 0 && bytes_size(znode->wanted.data) > 0) ||
+	    (znode != parent && !parent->now.exists && parent->wanted.lost_counter == 0) ||
+	    past_log_walk(plan->shell, &log, take_newest, &zxid) != SHELL_OK || zxid == 0)
+		return;
+	question.when = (struct zk_when){ZK_WHEN_ZXID, zxid - 1};
+	if (past_ask(plan->shell, &question, &answer) == ZK_PAST_OK)
+		znode->wanted.lost_counter = (int32_t)number_max(answer.past.znode.lost_counter, 0);
+	answer_release(&answer.wire);
 }
 
 /* Every leader refuses a negative counter. Only one without the extension blames the ACL. */
-static bool leader_raises(struct revert *revert)
+static bool leader_raises(struct plan *plan)
 {
-	struct session *session = revert->shell->session;
+	struct session *session = plan->shell->session;
 	struct zk_request request;
 	struct answer answer;
 	size_t part;
 
-	if (revert->leader == REVERT_LEADER_UNKNOWN) {
+	if (plan->leader == PLAN_LEADER_UNKNOWN) {
 		zk_request_multi_begin(&request);
 		zk_request_multi_raise(&request, bytes_of_text("/.zkcli-revert"), -1);
 		zk_request_multi_end(&request);
 		request.intent = ZK_INTENT_AGAIN;
 		session_begin(session, &request, &answer);
-		revert->leader = session_wait_multi(session, &answer, &part) == ZK_INVALIDACL
-					 ? REVERT_LEADER_IS_PLAIN
-					 : REVERT_LEADER_RAISES;
+		plan->leader = session_wait_multi(session, &answer, &part) == ZK_INVALIDACL
+				       ? PLAN_LEADER_IS_PLAIN
+				       : PLAN_LEADER_RAISES;
 		answer_release(&answer);
 	}
-	return revert->leader == REVERT_LEADER_RAISES;
+	return plan->leader == PLAN_LEADER_RAISES;
 }
 
-bool revert_fits_counter(const struct revert *revert, const struct revert_znode *znode,
-			 int32_t child_count)
+bool plan_fits_counter(const struct plan *plan, const struct plan_znode *znode, int32_t child_count)
 {
-	const struct revert_step create = {.verb = REVERT_CREATE, .znode = znode};
-	const struct revert_step advance = {
-		.verb = REVERT_ADVANCE, .znode = znode, .child_count = child_count};
+	const struct plan_step create = {.verb = PLAN_CREATE, .znode = znode};
+	const struct plan_step advance = {
+		.verb = PLAN_ADVANCE, .znode = znode, .child_count = child_count};
 
-	return !revert_creates(znode) || revert_size_of(revert, &create) + revert->own_entry.size +
-							 revert_size_of(revert, &advance) <=
-						 revert->size_max;
+	return !plan_creates(znode) ||
+	       plan_size_of(plan, &create) + plan->own_entry.size + plan_size_of(plan, &advance) <=
+		       plan->size_max;
 }
 
-static void plan_raise(struct revert *revert, struct revert_znode *znode, int32_t counter)
+static void plan_raise(struct plan *plan, struct plan_znode *znode, int32_t counter)
 {
-	bool is_split = !revert_fits_counter(revert, znode, 1);
+	bool is_split = !plan_fits_counter(plan, znode, 1);
 
 	znode->raise_to = counter;
 	if (is_split)
-		revert_warn(revert, znode,
-			    MAY_REPEAT "its value and its counter do not fit in one multi");
-	if (is_split || !revert_creates(znode))
+		plan_warn(plan, znode,
+			  MAY_REPEAT "its value and its counter do not fit in one multi");
+	if (is_split || !plan_creates(znode))
 		znode->needed_perms |= ZK_PERM_ADMIN;
 }
 
-static void plan_advance(struct revert *revert, struct revert_znode *znode, int32_t count,
+static void plan_advance(struct plan *plan, struct plan_znode *znode, int32_t count,
 			 const char *why)
 {
 	const int32_t perms = ZK_PERM_CREATE | ZK_PERM_DELETE;
 	bool is_possible =
 		count <= ADVANCE_COUNT_MAX &&
-		(revert_creates(znode) || znode->acl_differs || revert_grants(&znode->now, perms));
+		(plan_creates(znode) || znode->acl_differs || plan_grants(&znode->now, perms));
 
-	if (!is_possible || !revert_fits_counter(revert, znode, count))
-		revert_warn(revert, znode, why);
+	if (!is_possible || !plan_fits_counter(plan, znode, count))
+		plan_warn(plan, znode, why);
 	if (is_possible) {
 		znode->advance_count = count;
 		znode->needed_perms |= perms;
@@ -144,46 +170,45 @@ static void plan_advance(struct revert *revert, struct revert_znode *znode, int3
 }
 
 /* An application's container comes and goes, and begins at 0 each time. */
-static bool may_lack_numbers(const struct revert_znode *znode)
+static bool may_lack_numbers(const struct plan_znode *znode)
 {
-	if (revert_creates(znode))
+	if (plan_creates(znode))
 		return true;
-	return znode->then.exists && !znode->is_left &&
-	       znode->then.znode.stat.czxid != znode->now.znode.stat.czxid &&
-	       (znode->then.znode.flags != ZK_CONTAINER || znode->now.znode.flags != ZK_CONTAINER ||
+	return znode->wanted.exists && !znode->is_left && !znode->is_same &&
+	       (znode->wanted.flags != ZK_CONTAINER || znode->now.flags != ZK_CONTAINER ||
 		znode->created_count > 0);
 }
 
-void revert_plan_counter(struct revert *revert, struct revert_znode *znode)
+void plan_counter(struct plan *plan, struct plan_znode *znode)
 {
-	const struct zk_past_znode *then = &znode->then.znode;
-	int32_t present = revert_creates(znode) ? 0 : counter_of(&znode->now);
-	int32_t wanted = highest_counter(znode);
+	const struct plan_side *wanted = &znode->wanted;
+	int32_t present = plan_creates(znode) ? 0 : counter_of(&znode->now);
+	int32_t highest = highest_counter(znode);
 
 	if (!may_lack_numbers(znode))
 		return;
-	if (then->lost_counter < 0)
-		revert_warn(revert, znode, MAY_REPEAT "this server has a gap in its history");
+	if (wanted->lost_counter < 0)
+		plan_warn(plan, znode, MAY_REPEAT "this server has a gap in its history");
 	/* Restored children advance the counter too, but too late to protect their numbers. */
-	if (wanted - present <= (znode->gets_numbered_child ? 0 : znode->created_count))
+	if (highest - present <= (znode->gets_numbered_child ? 0 : znode->created_count))
 		return;
-	if (!revert_creates(znode) && !revert_grants(&znode->now, ZK_PERM_ADMIN))
-		plan_advance(revert, znode, wanted - present,
+	if (!plan_creates(znode) && !plan_grants(&znode->now, ZK_PERM_ADMIN))
+		plan_advance(plan, znode, highest - present,
 			     MAY_REPEAT "you lack the admin permission");
-	else if (!leader_raises(revert))
-		plan_advance(revert, znode, wanted - present,
+	else if (!leader_raises(plan))
+		plan_advance(plan, znode, highest - present,
 			     MAY_REPEAT "the leader is Apache ZooKeeper");
 	else
-		plan_raise(revert, znode, wanted);
-	if (revert_creates(znode) && then->flags == ZK_CONTAINER && znode->created_count == 0)
-		revert_note(revert, znode,
-			    "is an empty container that has had children, so the leader will "
-			    "remove it again");
+		plan_raise(plan, znode, highest);
+	if (plan_creates(znode) && wanted->flags == ZK_CONTAINER && znode->created_count == 0)
+		plan_note(plan, znode,
+			  "is an empty container that has had children, so the leader will "
+			  "remove it again");
 }
 
-void revert_plan_early_counter(struct revert *revert, struct revert_znode *znode)
+void plan_early_counter(struct plan *plan, struct plan_znode *znode)
 {
-	if (revert_creates(znode) && highest_counter(znode) > 0 &&
-	    revert_fits_counter(revert, znode, 1) && leader_raises(revert))
+	if (plan_creates(znode) && highest_counter(znode) > 0 &&
+	    plan_fits_counter(plan, znode, 1) && leader_raises(plan))
 		znode->raise_to = highest_counter(znode);
 }

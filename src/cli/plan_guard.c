@@ -9,21 +9,21 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
-/* An existing znode that the revert writes, or whose counter or mode protects new descendants. */
+/* An existing znode that the plan writes, or whose counter or mode protects new descendants. */
 struct target {
 	struct bytes path;
-	const struct revert_znode *znode;
-	bool is_settled; /* The log has shown the revert's write, or a conflict. */
+	const struct plan_znode *znode;
+	bool is_settled; /* The log has shown the plan's write, or a conflict. */
 	bool is_gone;
 };
 
 struct guard {
-	const struct revert *revert;
+	struct plan *plan;
 	const char *text;
 	struct target *targets; /* sorted */
 	size_t count;
 	int replaced_count;
-	zxid_t last_zxid; /* of the revert's only transaction, once the log has reached it */
+	zxid_t last_zxid; /* of the plan's only transaction, once the log has reached it */
 };
 
 static int compare_targets(const void *a, const void *b)
@@ -31,12 +31,12 @@ static int compare_targets(const void *a, const void *b)
 	return bytes_compare(((const struct target *)a)->path, ((const struct target *)b)->path);
 }
 
-static bool is_written(const struct revert_znode *znode)
+static bool is_written(const struct plan_znode *znode)
 {
-	return revert_deletes(znode) || znode->data_differs || znode->acl_differs;
+	return plan_deletes(znode) || znode->data_differs || znode->acl_differs;
 }
 
-static bool protects_children(const struct revert_znode *znode)
+static bool protects_children(const struct plan_znode *znode)
 {
 	return znode->now.exists &&
 	       (znode->gets_numbered_child || (znode->is_private && znode->changes_below));
@@ -44,11 +44,11 @@ static bool protects_children(const struct revert_znode *znode)
 
 static void list_targets(struct guard *guard)
 {
-	const struct revert *revert = guard->revert;
+	const struct plan *plan = guard->plan;
 
-	guard->targets = mem_alloc(revert->znode_count * sizeof(*guard->targets));
-	for (size_t i = 0; i < revert->znode_count; i++) {
-		const struct revert_znode *znode = &revert->znodes[i];
+	guard->targets = mem_alloc(plan->znode_count * sizeof(*guard->targets));
+	for (size_t i = 0; i < plan->znode_count; i++) {
+		const struct plan_znode *znode = &plan->znodes[i];
 
 		if (is_written(znode) || protects_children(znode))
 			guard->targets[guard->count++] =
@@ -70,7 +70,7 @@ static void report(struct guard *guard, struct target *target, const char *text)
 {
 	target->is_settled = true;
 	guard->replaced_count++;
-	revert_note(guard->revert, target->znode, text);
+	plan_note_conflict(guard->plan, target->znode, text);
 }
 
 static void examine_own_create(struct guard *guard, struct bytes path)
@@ -83,11 +83,11 @@ static void examine_own_create(struct guard *guard, struct bytes path)
 		if (target && target->is_gone)
 			report(guard, target,
 			       "another client replaced it before it got its children back; "
-			       "check its mode, and run the revert again to restore its counter");
+			       "check its mode, and run the command again to restore its counter");
 	}
 }
 
-/* A znode that the revert replaces gets the sequence counter that was surveyed. */
+/* A znode that the plan replaces gets the sequence counter that was surveyed. */
 static void examine_other_create(struct guard *guard, struct bytes path)
 {
 	struct target *target = path.size > 1 ? find_unsettled(guard, zk_path_parent(path)) : NULL;
@@ -98,12 +98,12 @@ static void examine_other_create(struct guard *guard, struct bytes path)
 
 static void examine(struct guard *guard, const struct zk_past_change *change)
 {
-	const struct revert *revert = guard->revert;
-	const struct zk_client *client = client_session(session_client(revert->shell->session));
+	const struct plan *plan = guard->plan;
+	const struct zk_client *client = client_session(session_client(plan->shell->session));
 	struct target *target = find_unsettled(guard, change->path);
 
 	if (change->session_id == zk_client_session_id(client)) {
-		if (revert->is_one_multi)
+		if (plan->is_one_multi)
 			guard->last_zxid = change->zxid;
 		if (change->opcode == ZK_OP_CREATE)
 			examine_own_create(guard, change->path);
@@ -114,31 +114,32 @@ static void examine(struct guard *guard, const struct zk_past_change *change)
 		examine_other_create(guard, change->path);
 	} else if (change->opcode == ZK_OP_DELETE && target) {
 		target->is_gone = true;
-		if (is_written(target->znode) || revert->done_count == 0)
+		if (is_written(target->znode) || plan->done_count == 0)
 			report(guard, target, guard->text);
 	}
 }
 
-int revert_find_replaced(const struct revert *revert, const char *text)
+int plan_find_replaced(struct plan *plan, const char *text)
 {
-	struct guard guard = {.revert = revert, .text = text, .last_zxid = INT64_MAX};
+	struct guard guard = {.plan = plan, .text = text, .last_zxid = INT64_MAX};
 	struct zk_past_question question = {
 		.kind = ZK_PAST_LOG,
-		.path = bytes_of_text(revert->znodes->path),
+		.path = bytes_of_text(plan->znodes->path),
 		.is_recursive = true,
 		.is_forward = true,
-		.cursor = zk_past_after(revert->now_zxid),
+		.cursor = zk_past_after(plan->now_zxid),
 	};
 	int status = SHELL_OK;
 
 	list_targets(&guard);
-	for (bool is_complete = guard.count == 0; status == SHELL_OK && !is_complete;) {
+	for (bool is_complete = guard.count == 0 || !plan->has_history;
+	     status == SHELL_OK && !is_complete;) {
 		struct zk_past_change change;
 		struct past_answer answer;
 		const struct zk_past_log *log = &answer.past.log;
 
-		if (past_ask(revert->shell, &question, &answer) != ZK_PAST_OK)
-			status = past_fail(revert->shell, &answer,
+		if (past_ask(plan->shell, &question, &answer) != ZK_PAST_OK)
+			status = past_fail(plan->shell, &answer,
 					   "Cannot look for concurrent changes");
 		for (size_t at = 0; zk_past_changes_next(&log->changes, &at, &change);)
 			if (change.zxid <= guard.last_zxid && zk_path_is_valid(change.path))

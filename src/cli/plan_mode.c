@@ -9,25 +9,25 @@ static bool restricts(const struct attrs *attrs)
 }
 
 /* A mount ignores an entry that it can't parse. */
-struct attrs revert_attrs_of(const struct revert_side *side)
+struct attrs plan_attrs_of(const struct plan_side *side)
 {
 	struct attrs attrs;
 
-	return attrs_parse(attrs_text_of(&side->znode.acls), &attrs) ? attrs : (struct attrs){0};
+	return attrs_parse(attrs_text_of(&side->acls), &attrs) ? attrs : (struct attrs){0};
 }
 
-enum attrs_type revert_type_of(const struct revert_side *side)
+enum attrs_type plan_type_of(const struct plan_side *side)
 {
-	const struct attrs attrs = revert_attrs_of(side);
+	const struct attrs attrs = plan_attrs_of(side);
 
-	if (bytes_is_null(side->znode.data))
+	if (bytes_is_null(side->data))
 		return ATTRS_DIR;
 	return attrs.has & ATTRS_TYPE ? attrs.type : ATTRS_FILE;
 }
 
-bool revert_is_private(const struct revert_side *side)
+bool plan_is_private(const struct plan_side *side)
 {
-	const struct attrs attrs = revert_attrs_of(side);
+	const struct attrs attrs = plan_attrs_of(side);
 
 	return restricts(&attrs) && !(attrs.mode & (attrs.type == ATTRS_DIR ? S_IXOTH : S_IROTH));
 }
@@ -74,24 +74,24 @@ static mode_t granted_by(const struct attrs *other, const struct attrs *attrs)
 	return granted;
 }
 
-bool revert_mode_exposes(const struct revert_side *side, const struct revert_side *other)
+bool plan_mode_exposes(const struct plan_side *side, const struct plan_side *other)
 {
-	const struct attrs attrs = revert_attrs_of(side), other_attrs = revert_attrs_of(other);
+	const struct attrs attrs = plan_attrs_of(side), other_attrs = plan_attrs_of(other);
 
 	return (access_of(&attrs, &other_attrs) & ~granted_by(&other_attrs, &attrs)) != 0;
 }
 
-struct attrs revert_shared_attrs(const struct revert_znode *znode)
+struct attrs plan_shared_attrs(const struct plan_znode *znode)
 {
-	const struct attrs then = revert_attrs_of(&znode->then), now = revert_attrs_of(&znode->now);
-	bool is_like_then = !restricts(&now) || (restricts(&then) && then.type == ATTRS_DIR);
-	const struct attrs *other = is_like_then ? &now : &then;
-	struct attrs shared = is_like_then ? then : now;
+	const struct attrs wanted = plan_attrs_of(&znode->wanted), now = plan_attrs_of(&znode->now);
+	bool is_like_then = !restricts(&now) || (restricts(&wanted) && wanted.type == ATTRS_DIR);
+	const struct attrs *other = is_like_then ? &now : &wanted;
+	struct attrs shared = is_like_then ? wanted : now;
 
 	shared.has &= ATTRS_ACCESS;
 	shared.narrowing = (struct narrowing){0};
 	shared.mode &= S_ISVTX | granted_by(other, &shared);
-	if (restricts(other) && !have_same_owner(&then, &now)) {
+	if (restricts(other) && !have_same_owner(&wanted, &now)) {
 		shared.has |= ATTRS_UID;
 		shared.uid = 0;
 	}

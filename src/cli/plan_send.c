@@ -1,13 +1,15 @@
 /* The steps become transactions: one multi if they fit, and otherwise a series. */
 #include <stdlib.h>
 
+#include "src/base/mem.h"
+#include "src/cli/command.h"
 #include "src/cli/plan.h"
 #include "src/zk/code.h"
 #include "src/zk/counter.h"
 #include "src/zk/opcode.h"
 
 enum {
-	/* A revert that is not atomic anyway keeps its transactions short. */
+	/* A plan that is not atomic anyway keeps its transactions short. */
 	BATCH_COUNT_MAX = 1000,
 	/* Each conflict sends a multi again, so after a few the multis get still shorter. */
 	CONFLICTS_FEW = 8,
@@ -18,18 +20,18 @@ enum {
 /* ---- the size of a transaction ---- */
 
 /* How many of the next steps form one multi. Joined steps are separated only if they can't fit. */
-static size_t count_fitting(const struct revert *revert, size_t count_max)
+static size_t count_fitting(const struct plan *plan, size_t count_max)
 {
-	const struct revert_step *steps = revert->steps + revert->done_count;
+	const struct plan_step *steps = plan->steps + plan->done_count;
 	size_t count = 0, complete_count = 0, last_create = 0, size = 0;
 
-	for (; revert->done_count + count < revert->step_count; count++) {
+	for (; plan->done_count + count < plan->step_count; count++) {
 		if (!steps[count].is_joined)
 			complete_count = count;
-		if (steps[count].verb == REVERT_CREATE)
+		if (steps[count].verb == PLAN_CREATE)
 			last_create = count;
-		size += revert_size_of(revert, &steps[count]);
-		if (steps[count].verb == REVERT_SET_ACL || size > revert->size_max ||
+		size += plan_size_of(plan, &steps[count]);
+		if (steps[count].verb == PLAN_SET_ACL || size > plan->size_max ||
 		    complete_count >= count_max)
 			return complete_count > 0 ? complete_count
 			       : last_create > 0  ? last_create
@@ -40,115 +42,153 @@ static size_t count_fitting(const struct revert *revert, size_t count_max)
 	return count;
 }
 
-static size_t count_sets_of_acls(const struct revert *revert)
+static size_t count_sets_of_acls(const struct plan *plan)
 {
-	const struct revert_step *steps = revert->steps + revert->done_count;
+	const struct plan_step *steps = plan->steps + plan->done_count;
 	size_t count = 0;
 
-	while (revert->done_count + count < revert->step_count && count < SETS_OF_ACLS_AHEAD &&
-	       steps[count].verb == REVERT_SET_ACL)
+	while (plan->done_count + count < plan->step_count && count < SETS_OF_ACLS_AHEAD &&
+	       steps[count].verb == PLAN_SET_ACL)
 		if (steps[count++].is_awaited)
 			break;
 	return count;
 }
 
-bool revert_may_be_split(const struct revert *revert)
+bool plan_may_be_split(const struct plan *plan)
 {
-	size_t count_max = revert->is_missing_only ? CONTENDED_BATCH_COUNT_MAX : SIZE_MAX;
+	size_t count_max = plan->is_missing_only ? CONTENDED_BATCH_COUNT_MAX : SIZE_MAX;
 
-	return revert->step_count > 1 && count_fitting(revert, count_max) < revert->step_count;
+	return plan->step_count > 1 && count_fitting(plan, count_max) < plan->step_count;
 }
 
-static void give_up_atomicity(struct revert *revert, const char *why)
+static int give_up_atomicity(struct plan *plan, const char *why)
 {
-	if (revert->is_one_multi && revert->step_count > 1)
+	if (plan->is_publication && !plan->is_forced)
+		return shell_fail(
+			plan->shell,
+			"This %s cannot be one transaction, because %s; --force accepts that",
+			plan->name, why);
+	if (plan->fits_one_multi && plan->step_count > 1)
 		(void)shell_fail(
-			revert->shell,
-			"This revert is not atomic: it takes several transactions, because %s.\n"
+			plan->shell,
+			"This %s is not atomic: it takes several transactions, because %s.\n"
 			"If it is interrupted, run: %s",
-			why, revert->command);
-	revert->is_one_multi = false;
+			plan->name, why, plan->command);
+	plan->is_one_multi = plan->fits_one_multi = false;
+	return SHELL_OK;
 }
 
-void revert_check_atomicity(struct revert *revert)
+int plan_check_atomicity(struct plan *plan)
 {
-	revert->is_one_multi = true;
-	if (revert->steps[0].verb == REVERT_SET_ACL ||
-	    revert->steps[revert->step_count - 1].verb == REVERT_SET_ACL)
-		give_up_atomicity(revert, "a multi cannot set ACLs");
-	else if (count_fitting(revert, SIZE_MAX) < revert->step_count)
-		give_up_atomicity(revert, "it is too large for one multi");
+	size_t size = 0, count = 0;
+
+	for (size_t i = 0; i < plan->step_count; i++) {
+		if (plan->steps[i].verb != PLAN_SET_ACL) {
+			size += plan_size_of(plan, &plan->steps[i]);
+			count++;
+		}
+	}
+	plan->fits_one_multi = true;
+	plan->is_one_multi = count == plan->step_count;
+	if (!plan->is_one_multi && !plan->is_publication)
+		return give_up_atomicity(plan, "a multi cannot set ACLs");
+	if (size > plan->size_max && count > 1)
+		return give_up_atomicity(plan, "it is too large for one multi");
+	return SHELL_OK;
 }
 
 /* ---- failures ---- */
 
-static int fail_step(struct revert *revert, const struct revert_step *step,
-		     const struct answer *answer)
+static int fail_step(struct plan *plan, const struct plan_step *step, const struct answer *answer)
 {
-	struct shell *shell = revert->shell;
+	struct shell *shell = plan->shell;
 	char *path =
 		bytes_dup(session_path_inside(shell->session, bytes_of_text(step->znode->path)));
 	int32_t code = answer->code;
 
-	revert->is_in_doubt |=
+	plan->is_in_doubt |=
 		code == ZK_CONNECTIONLOSS || code == ZK_SESSIONEXPIRED || answer->reason;
-	if (code == ZK_NONODE && step->verb == REVERT_CREATE) {
-		(void)shell_fail(shell, "%s: its parent %s", path,
-				 step->znode == revert->znodes
-					 ? "does not exist; revert the parent"
-					 : "was deleted meanwhile; run the revert again");
+	if (code == ZK_NONODE && step->verb == PLAN_CREATE && step->znode == plan->znodes &&
+	    !step->znode->now.exists) {
+		(void)shell_fail(shell, "%s: its parent does not exist; %s the parent", path,
+				 plan->is_publication ? "create" : "revert");
 	} else if (code == ZK_BADVERSION || code == ZK_NODEEXISTS || code == ZK_NONODE ||
 		   code == ZK_NOTEMPTY) {
-		(void)shell_fail(shell, "%s: another client has changed it meanwhile", path);
-		revert->has_conflict = true;
-	} else if (code == ZK_INVALIDACL && step->verb == REVERT_ADVANCE) {
+		if (plan->is_publication)
+			plan_note_conflict(plan, plan->znodes,
+					   "other clients keep changing this subtree");
+		else if (code == ZK_NONODE && step->verb == PLAN_CREATE)
+			(void)shell_fail(shell,
+					 "%s: its parent was deleted meanwhile; run the %s again",
+					 path, plan->name);
+		else
+			plan_note_conflict(plan, step->znode,
+					   "another client has changed it meanwhile");
+	} else if (code == ZK_INVALIDACL && step->verb == PLAN_ADVANCE) {
 		(void)shell_fail(shell, "%s: the new leader cannot raise its sequence counter",
 				 path);
 	} else {
 		(void)shell_fail_code(shell, answer, path);
+		command_explain_ttl(shell, code, step->znode->wanted.flags);
 	}
 	free(path);
 	return SHELL_FAILED;
 }
 
-static int replan_or_fail(struct revert *revert, struct revert_step step,
-			  const struct answer *answer)
+static int replan_or_fail(struct plan *plan, struct plan_step step, const struct answer *answer)
 {
-	if (revert->is_missing_only && revert_give_way(revert, step, answer->code))
+	if (plan->is_missing_only && plan_give_way(plan, step, answer->code))
 		return SHELL_OK;
-	if (answer->code == ZK_QUOTAEXCEEDED && revert_shrink_first(revert)) {
-		give_up_atomicity(revert, "it must first free space in a quota");
-		return SHELL_OK;
-	}
-	return fail_step(revert, &step, answer);
+	if (answer->code == ZK_QUOTAEXCEEDED && plan_shrink_first(plan))
+		return give_up_atomicity(plan, "it must first free space in a quota");
+	return fail_step(plan, &step, answer);
 }
 
 /* ---- values and children ---- */
 
-static const struct revert_step *step_of_part(const struct revert_step *steps, size_t count,
-					      size_t part)
+static const struct plan_step *step_of_part(const struct plan_step *steps, size_t count,
+					    size_t part)
 {
 	size_t step = 0;
 
 	for (size_t end = 0; step + 1 < count; step++) {
-		end += revert_count_parts(&steps[step]);
+		end += plan_count_parts(&steps[step]);
 		if (part < end)
 			break;
 	}
 	return &steps[step];
 }
 
-static void complete_steps(struct revert *revert, size_t count, zxid_t zxid)
+static void record(struct plan *plan, const struct answer *answer)
 {
-	for (size_t i = 0; i < count; i++) {
-		const struct revert_step *step = &revert->steps[revert->done_count++];
-
-		if (step->verb == REVERT_CREATE)
-			revert->znodes[step->znode - revert->znodes].new_czxid = zxid;
-	}
+	plan->zxids = mem_grow(plan->zxids, plan->zxid_count, &plan->zxid_capacity, sizeof(zxid_t));
+	plan->zxids[plan->zxid_count++] = answer->is_resolved ? 0 : answer->zxid;
 }
 
-static int send_multi(struct revert *revert, const struct revert_step *steps, size_t count)
+static void complete_steps(struct plan *plan, size_t count, const struct answer *answer)
+{
+	bool has_write = false;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct plan_step *step = &plan->steps[plan->done_count++];
+
+		if (step->verb == PLAN_CREATE)
+			plan->znodes[step->znode - plan->znodes].new_czxid = answer->zxid;
+		has_write |= step->verb != PLAN_ADVANCE;
+	}
+	if (has_write)
+		record(plan, answer);
+}
+
+/* A request with a value that could not be read back is released. */
+static bool is_whole(const struct plan *plan, struct zk_request *request)
+{
+	if (plan_check_store(plan) != SHELL_OK)
+		zk_request_release(request);
+	return !plan->store.error;
+}
+
+static int send_multi(struct plan *plan, const struct plan_step *steps, size_t count)
 {
 	struct zk_request request;
 	struct answer answer;
@@ -157,44 +197,50 @@ static int send_multi(struct revert *revert, const struct revert_step *steps, si
 
 	zk_request_multi_begin(&request);
 	for (size_t i = 0; i < count; i++)
-		revert_append_part(revert, &request, &steps[i]);
+		plan_append_part(plan, &request, &steps[i]);
+	if (plan->is_publication && plan->fits_one_multi)
+		plan_append_checks(plan, &request);
 	zk_request_multi_end(&request);
-	session_begin(revert->shell->session, &request, &answer);
-	if (session_wait_multi(revert->shell->session, &answer, &part) == ZK_OK)
-		complete_steps(revert, count, answer.zxid);
+	if (!is_whole(plan, &request))
+		return SHELL_FAILED;
+	session_begin(plan->shell->session, &request, &answer);
+	if (session_wait_multi(plan->shell->session, &answer, &part) == ZK_OK)
+		complete_steps(plan, count, &answer);
 	else
-		status = replan_or_fail(revert, *step_of_part(steps, count, part), &answer);
+		status = replan_or_fail(plan, *step_of_part(steps, count, part), &answer);
 	answer_release(&answer);
 	return status;
 }
 
-static int send_alone(struct revert *revert, const struct revert_step *step)
+static int send_alone(struct plan *plan, const struct plan_step *step)
 {
 	struct zk_request request;
 	struct answer answer;
 	int status = SHELL_OK;
 
-	revert_build_alone(revert, &request, step);
-	if (session_ask(revert->shell->session, &request, &answer) == ZK_OK)
-		complete_steps(revert, 1, answer.zxid);
+	plan_build_alone(plan, &request, step);
+	if (!is_whole(plan, &request))
+		return SHELL_FAILED;
+	if (session_ask(plan->shell->session, &request, &answer) == ZK_OK)
+		complete_steps(plan, 1, &answer);
 	else
-		status = replan_or_fail(revert, *step, &answer);
+		status = replan_or_fail(plan, *step, &answer);
 	answer_release(&answer);
 	return status;
 }
 
 /* ---- ACLs, and the notices that tell mounts of them (src/zk/rename_marker.h) ---- */
 
-static bool changes_attrs(const struct revert_znode *znode)
+static bool changes_attrs(const struct plan_znode *znode)
 {
-	return znode->acl_differs && !bytes_equal(attrs_text_of(&znode->then.znode.acls),
-						  attrs_text_of(&znode->now.znode.acls));
+	return znode->acl_differs &&
+	       !bytes_equal(attrs_text_of(&znode->wanted.acls), attrs_text_of(&znode->now.acls));
 }
 
 /* A first child would make a container removable. */
-static bool takes_notice(const struct revert_znode *znode, bool is_in_parent)
+static bool takes_notice(const struct plan_znode *znode, bool is_in_parent)
 {
-	const struct zk_past_znode *now = &znode->now.znode;
+	const struct plan_side *now = &znode->now;
 
 	if (is_in_parent)
 		return strcmp(znode->path, "/") != 0;
@@ -202,10 +248,10 @@ static bool takes_notice(const struct revert_znode *znode, bool is_in_parent)
 }
 
 /* Each notice that is delivered is no longer due. */
-static void send_notices(struct revert *revert, const struct revert_step *steps, bool is_due[],
+static void send_notices(struct plan *plan, const struct plan_step *steps, bool is_due[],
 			 size_t count, bool is_in_parent)
 {
-	struct session *session = revert->shell->session;
+	struct session *session = plan->shell->session;
 	struct answer answers[SETS_OF_ACLS_AHEAD];
 	struct zk_request request;
 	size_t part;
@@ -213,7 +259,7 @@ static void send_notices(struct revert *revert, const struct revert_step *steps,
 	for (size_t i = 0; i < count; i++) {
 		if (!is_due[i] || !takes_notice(steps[i].znode, is_in_parent))
 			continue;
-		revert_build_notice(revert, &request, &steps[i], is_in_parent);
+		plan_build_notice(plan, &request, &steps[i], is_in_parent);
 		session_begin(session, &request, &answers[i]);
 	}
 	for (size_t i = 0; i < count; i++) {
@@ -224,22 +270,22 @@ static void send_notices(struct revert *revert, const struct revert_step *steps,
 	}
 }
 
-static void tell_mounts(struct revert *revert, const struct revert_step *steps, bool is_due[],
+static void tell_mounts(struct plan *plan, const struct plan_step *steps, bool is_due[],
 			size_t count)
 {
-	send_notices(revert, steps, is_due, count, false);
-	send_notices(revert, steps, is_due, count, true);
+	send_notices(plan, steps, is_due, count, false);
+	send_notices(plan, steps, is_due, count, true);
 	for (size_t i = 0; i < count; i++)
 		if (is_due[i] && !steps[i].is_temporary)
-			revert_note(revert, steps[i].znode,
-				    "mounts could not be told of its mode; run sync on their "
-				    "directories");
+			plan_note(plan, steps[i].znode,
+				  "mounts could not be told of its mode; run sync on their "
+				  "directories");
 }
 
 /* The steps do not depend on each other, so they are in flight together. */
-static int send_acls(struct revert *revert, const struct revert_step *steps, size_t count)
+static int send_acls(struct plan *plan, const struct plan_step *steps, size_t count)
 {
-	struct session *session = revert->shell->session;
+	struct session *session = plan->shell->session;
 	struct answer answers[SETS_OF_ACLS_AHEAD];
 	bool needs_notice[SETS_OF_ACLS_AHEAD] = {false};
 	int status = SHELL_OK;
@@ -247,51 +293,55 @@ static int send_acls(struct revert *revert, const struct revert_step *steps, siz
 	for (size_t i = 0; i < count; i++) {
 		struct zk_request request;
 
-		revert_build_alone(revert, &request, &steps[i]);
+		plan_build_alone(plan, &request, &steps[i]);
 		session_begin(session, &request, &answers[i]);
 	}
 	for (size_t i = 0; i < count; i++) {
 		int32_t code = session_wait(session, &answers[i]);
 
-		if (code == ZK_OK || (code == ZK_NONODE && revert->is_missing_only)) {
-			revert->done_count++;
+		if (code == ZK_OK || (code == ZK_NONODE && plan->is_missing_only)) {
+			plan->done_count++;
+			record(plan, &answers[i]);
 			needs_notice[i] = changes_attrs(steps[i].znode);
 		} else if (status == SHELL_OK) {
-			status = fail_step(revert, &steps[i], &answers[i]);
+			status = fail_step(plan, &steps[i], &answers[i]);
 		}
 		answer_release(&answers[i]);
 	}
-	tell_mounts(revert, steps, needs_notice, count);
+	tell_mounts(plan, steps, needs_notice, count);
 	return status;
 }
 
 /* ---- all steps ---- */
 
-static int send_next(struct revert *revert, size_t count_max)
+static int send_next(struct plan *plan, size_t count_max)
 {
-	const struct revert_step *steps = &revert->steps[revert->done_count];
-	size_t count = count_fitting(revert, count_max);
+	const struct plan_step *steps = &plan->steps[plan->done_count];
+	size_t count = count_fitting(plan, count_max);
 
-	if (steps->verb == REVERT_SET_ACL)
-		return send_acls(revert, steps, count_sets_of_acls(revert));
-	if (count == 0 && steps->verb != REVERT_ADVANCE)
-		return send_alone(revert, steps);
-	return send_multi(revert, steps, count > 0 ? count : 1);
+	if (steps->verb == PLAN_SET_ACL)
+		return send_acls(plan, steps, count_sets_of_acls(plan));
+	if (count == 0 && steps->verb != PLAN_ADVANCE)
+		return send_alone(plan, steps);
+	return send_multi(plan, steps, count > 0 ? count : 1);
 }
 
-int revert_send(struct revert *revert)
+int plan_send(struct plan *plan)
 {
-	size_t count_max = revert->is_one_multi ? SIZE_MAX : BATCH_COUNT_MAX, conflict_count = 0;
+	size_t count_max = plan->fits_one_multi ? SIZE_MAX : BATCH_COUNT_MAX, conflict_count = 0;
 
-	while (revert->done_count < revert->step_count) {
-		size_t done_count = revert->done_count;
+	while (plan->done_count < plan->step_count) {
+		size_t done_count = plan->done_count;
 
-		if (send_next(revert, count_max) != SHELL_OK)
+		if (send_next(plan, count_max) != SHELL_OK)
 			return SHELL_FAILED;
-		if (revert->done_count == done_count && ++conflict_count == CONFLICTS_FEW) {
-			give_up_atomicity(revert, "other clients keep changing the same znodes");
+		if (plan->done_count == done_count && ++conflict_count == CONFLICTS_FEW) {
+			/* Only --missing gets here, which is no publication. */
+			(void)give_up_atomicity(plan,
+						"other clients keep changing the same znodes");
 			count_max = CONTENDED_BATCH_COUNT_MAX;
 		}
+		shell_show_progress(plan->shell, "Wrote", plan->done_count, plan->step_count);
 	}
 	return SHELL_OK;
 }

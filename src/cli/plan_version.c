@@ -14,18 +14,18 @@
 enum { NOTES_MAX = 10 };
 
 struct planning {
-	struct revert *revert;
+	struct plan *plan;
 	int32_t probe_code; /* It is ZK_OK until the leader has been asked. */
 	size_t lost_count;
 };
 
 /*
  * Every leader refuses the probe, and only one without the extension blames the path. After any
- * other failure, the revert's own write finds out.
+ * other failure, the plan's own write finds out.
  */
 static bool leader_sets_versions(struct planning *planning)
 {
-	struct session *session = planning->revert->shell->session;
+	struct session *session = planning->plan->shell->session;
 	struct zk_request request;
 	struct answer answer;
 	size_t part;
@@ -43,21 +43,21 @@ static bool leader_sets_versions(struct planning *planning)
 	return planning->probe_code != ZK_BADARGUMENTS;
 }
 
-static void note_loss(struct planning *planning, const struct revert_znode *znode, const char *why)
+static void note_loss(struct planning *planning, const struct plan_znode *znode, const char *why)
 {
 	char *text;
 
-	if (++planning->lost_count > NOTES_MAX)
+	if (planning->plan->is_publication || ++planning->lost_count > NOTES_MAX)
 		return;
 	text = mem_printf("its data version %" PRId32 " is not restored, because %s",
-			  znode->then.znode.stat.version, why);
-	revert_note(planning->revert, znode, text);
+			  znode->wanted.stat.version, why);
+	plan_note(planning->plan, znode, text);
 	free(text);
 }
 
-static void plan_created(struct planning *planning, struct revert_znode *znode)
+static void plan_created(struct planning *planning, struct plan_znode *znode)
 {
-	int32_t old = znode->then.znode.stat.version, present = znode->now.znode.stat.version;
+	int32_t old = znode->wanted.stat.version, present = znode->now.stat.version;
 	bool is_passed = znode->is_replaced && present > 0 && present >= old;
 	const char *why = NULL;
 
@@ -65,8 +65,7 @@ static void plan_created(struct planning *planning, struct revert_znode *znode)
 	if (znode->first_version == 0)
 		return;
 	/* The sequence counter matters more, so it keeps its space in the multi. */
-	if (!revert_fits_counter(planning->revert, znode,
-				 (int32_t)number_max(znode->advance_count, 1)))
+	if (!plan_fits_counter(planning->plan, znode, (int32_t)number_max(znode->advance_count, 1)))
 		why = "it does not fit in one multi with the value and the counter";
 	if (znode->first_version == -1)
 		why = "no znode can begin with version -1";
@@ -78,28 +77,27 @@ static void plan_created(struct planning *planning, struct revert_znode *znode)
 		note_loss(planning, znode, why ? why : "the present znode has reached it");
 }
 
-static bool has_successor_with_lower_version(const struct revert_znode *znode)
+static bool has_successor_with_lower_version(const struct plan_znode *znode)
 {
-	const struct zk_stat *then = &znode->then.znode.stat, *now = &znode->now.znode.stat;
+	const struct zk_stat *wanted = &znode->wanted.stat, *now = &znode->now.stat;
 
-	return znode->then.exists && znode->now.exists && !znode->is_left &&
-	       then->czxid != now->czxid &&
-	       then->version > (int64_t)now->version + znode->data_differs;
+	return znode->wanted.exists && znode->now.exists && !znode->is_left && !znode->is_same &&
+	       wanted->version > (int64_t)now->version + znode->data_differs;
 }
 
-void revert_plan_versions(struct revert *revert)
+void plan_versions(struct plan *plan)
 {
-	struct planning planning = {.revert = revert};
+	struct planning planning = {.plan = plan};
 
-	for (size_t i = 0; i < revert->znode_count; i++) {
-		struct revert_znode *znode = &revert->znodes[i];
+	for (size_t i = 0; i < plan->znode_count; i++) {
+		struct plan_znode *znode = &plan->znodes[i];
 
-		if (revert_creates(znode))
+		if (plan_creates(znode))
 			plan_created(&planning, znode);
-		else if (has_successor_with_lower_version(znode))
+		else if (!plan->is_undo && has_successor_with_lower_version(znode))
 			note_loss(&planning, znode, "the znode was created again; delete it first");
 	}
 	if (planning.lost_count > NOTES_MAX)
-		(void)shell_fail(revert->shell, "In all, %zu data versions are not restored",
+		(void)shell_fail(plan->shell, "In all, %zu data versions are not restored",
 				 planning.lost_count);
 }

@@ -3,8 +3,9 @@
  * deletion brings nothing back. One deleteall or rm -r can take many transactions, and the user
  * needs the moment before the first of them.
  */
+#include "src/cli/revert_hint.h"
+
 #include "src/cli/past_log.h"
-#include "src/cli/plan.h"
 #include "src/zk/opcode.h"
 
 /* Deletes of one session belong together unless so much time passes between them. */
@@ -14,7 +15,7 @@ enum { PAUSE_MS = 10000 };
 enum { SEARCH_MS_MAX = 5000, EMPTY_PAGE_COUNT_MAX = 4 };
 
 struct search {
-	const struct revert *revert;
+	const struct plan *plan;
 	msec_t named_ms; /* The user has named this time; it is -1 for a zxid or an age. */
 	msec_t deadline_ms;
 	/* These describe the oldest delete so far. */
@@ -26,7 +27,7 @@ struct search {
 /* While the top exists, a deletion that the user has not named is no sign of a mistake. */
 static bool is_meant(const struct search *search, const struct zk_past_change *change)
 {
-	return !search->revert->znodes->then.exists || change->zxid == search->revert->then_zxid ||
+	return !search->plan->znodes->wanted.exists || change->zxid == search->plan->then_zxid ||
 	       change->time_ms == search->named_ms;
 }
 
@@ -49,20 +50,19 @@ static int visit(const struct zk_past_change *change, void *data)
 	return SHELL_OK;
 }
 
-zxid_t revert_find_deletion(const struct revert *revert, const char *when_text,
-			    bool *ret_is_certain)
+zxid_t revert_find_deletion(const struct plan *plan, const char *when_text, bool *ret_is_certain)
 {
 	struct search search = {
-		.revert = revert, .named_ms = -1, .deadline_ms = msec_monotonic() + SEARCH_MS_MAX};
-	struct past_log log = {.path = bytes_of_text(revert->znodes->path),
+		.plan = plan, .named_ms = -1, .deadline_ms = msec_monotonic() + SEARCH_MS_MAX};
+	struct past_log log = {.path = bytes_of_text(plan->znodes->path),
 			       .is_recursive = true,
-			       .last_zxid = revert->then_zxid,
+			       .last_zxid = plan->then_zxid,
 			       .empty_page_count_max = EMPTY_PAGE_COUNT_MAX};
 	struct zk_when when;
 
 	if (zk_when_parse(bytes_of_text(when_text), &when) == 0 && when.kind == ZK_WHEN_TIME)
 		search.named_ms = when.value;
 	*ret_is_certain =
-		past_log_walk(revert->shell, &log, visit, &search) == SHELL_OK && !log.has_missed;
+		past_log_walk(plan->shell, &log, visit, &search) == SHELL_OK && !log.has_missed;
 	return search.zxid;
 }

@@ -234,9 +234,10 @@ static bool has_tried_all(const struct session *session, size_t tries_before)
 	return zk_client_has_failed(client) && tries - tries_before >= session->server_count;
 }
 
+/* A timer that is due at the start of a turn would not keep that turn from blocking. */
 static void wake(uv_timer_t *timer)
 {
-	/* The loop has turned: that is all. */
+	uv_stop(timer->loop);
 }
 
 bool session_wait_connected(struct session *session, msec_t timeout_ms, bool is_patient)
@@ -352,7 +353,7 @@ static void name_caller(struct session *session, struct zk_request *request)
 		char host[HOST_NAME_MAX + 1] = "";
 
 		(void)gethostname(host, sizeof(host)); /* the buffer is large enough */
-		zk_caller_format(&session->caller, host, user, "zkcli");
+		zk_caller_format(&session->caller, host, user, ZK_CALLER_SHELL);
 		free(user);
 	}
 	buf_append(&request->caller, session->caller.data, session->caller.size);

@@ -29,8 +29,36 @@ static void write_out(const struct shell *shell, struct bytes text)
 	buf_release(&visible);
 }
 
+void shell_show_progress(struct shell *shell, const char *verb, size_t count, size_t known_count)
+{
+	enum { TICK_MS = 200, LINE_MS = 3000 };
+	msec_t now_ms = msec_monotonic();
+	bool is_terminal;
+
+	if (now_ms - shell->tick_ms < TICK_MS)
+		return;
+	shell->tick_ms = now_ms;
+	loop_turn(&shell->loop, false);
+	is_terminal = isatty(STDERR_FILENO);
+	if (!is_terminal && now_ms - shell->progress_ms < LINE_MS)
+		return;
+	shell_end_progress(shell);
+	fprintf(stderr, "%s %zu of at least %zu znodes%s", verb, count, known_count,
+		is_terminal ? "" : "\n");
+	shell->has_progress_line = is_terminal;
+	shell->progress_ms = now_ms;
+}
+
+void shell_end_progress(struct shell *shell)
+{
+	if (shell->has_progress_line)
+		fputs("\r\033[K", stderr);
+	shell->has_progress_line = false;
+}
+
 void shell_print(struct shell *shell)
 {
+	shell_end_progress(shell);
 	write_out(shell, buf_bytes(&shell->out));
 	buf_reset(&shell->out);
 }
@@ -39,6 +67,7 @@ int shell_fail(struct shell *shell, const char *format, ...)
 {
 	va_list arguments;
 
+	shell_end_progress(shell);
 	fflush(stdout);
 	va_start(arguments, format);
 	vfprintf(stderr, format, arguments);
@@ -196,7 +225,7 @@ static void end_session(struct shell *shell)
 	shell->has_ephemerals = false;
 }
 
-static void begin_session(struct shell *shell, const struct zk_servers *servers)
+static void begin_session(struct shell *shell, const struct zk_servers *servers, bool shows_events)
 {
 	const struct settings *settings = shell->settings;
 	const struct session_options options = {
@@ -211,7 +240,7 @@ static void begin_session(struct shell *shell, const struct zk_servers *servers)
 			   .tls = shell->profile->tls,
 			   .sasl = shell->profile->sasl,
 			   .server_principal = shell->profile->server_principal},
-		.on_event = on_event,
+		.on_event = shows_events ? on_event : NULL,
 		.data = shell,
 	};
 
@@ -272,7 +301,7 @@ int shell_connect(struct shell *shell, const char *server)
 	/* Only the end of the program leaves ephemeral znodes to the session's timeout. */
 	shell->has_ephemerals = false;
 	end_session(shell);
-	begin_session(shell, &servers);
+	begin_session(shell, &servers, true);
 	zk_servers_release(&servers);
 	if (log_in(shell) != SHELL_OK)
 		return SHELL_FAILED;
@@ -283,6 +312,36 @@ int shell_connect(struct shell *shell, const char *server)
 	if (status != SHELL_OK)
 		explain_setup(shell);
 	return status;
+}
+
+struct session *shell_open_other(struct shell *shell, const char *server)
+{
+	struct session *own = shell->session, *other;
+	const struct profile *profile = shell->profile;
+	bool may_write = shell->may_write;
+	char *own_server = mem_strdup(shell->server);
+	struct zk_servers servers;
+	int status;
+
+	shell->session = NULL;
+	status = change_servers(shell, server);
+	if (status == SHELL_OK)
+		status = parse_servers(shell, shell->server, &servers);
+	if (status == SHELL_OK) {
+		begin_session(shell, &servers, false);
+		zk_servers_release(&servers);
+		status = log_in(shell);
+	}
+	other = shell->session;
+	free(shell->server);
+	shell->server = own_server;
+	shell->session = own;
+	shell->profile = profile;
+	shell->may_write = may_write;
+	if (status == SHELL_OK)
+		return other;
+	session_end(other, true);
+	return NULL;
 }
 
 void shell_leave_servers(struct shell *shell)

@@ -51,6 +51,8 @@ struct shell {
 	void *data;
 	struct buf out; /* what shell_print prints next */
 	bool is_terminal;
+	msec_t tick_ms, progress_ms; /* when shell_show_progress last acted, and last printed */
+	bool has_progress_line;
 };
 
 int shell_init(struct shell *shell, const struct settings *settings);
@@ -62,6 +64,8 @@ int shell_configure(struct shell *shell);
 /* Explains a mistyped connect string. Such a string may hold a password, and is not to be shown. */
 int shell_check_servers(struct shell *shell, const char *server);
 
+/* A further session, with what connect would send to these servers. NULL after a message. */
+struct session *shell_open_other(struct shell *shell, const char *server);
 /* End the session there is, and begin one with these servers; NULL: with the same. A status. */
 int shell_connect(struct shell *shell, const char *server);
 /*
@@ -86,6 +90,13 @@ const char *shell_line(const struct shell *shell, long number);
 
 /* Print what is in shell->out, and empty it. */
 void shell_print(struct shell *shell);
+
+/*
+ * Now and then, print "VERB 5 of at least 9 znodes" on standard error, and keep the sessions alive.
+ * On a terminal, any other output and the end of the command remove that line.
+ */
+void shell_show_progress(struct shell *shell, const char *verb, size_t count, size_t known_count);
+void shell_end_progress(struct shell *shell);
 
 /* A sentence for standard error; returns SHELL_FAILED. */
 int shell_fail(struct shell *shell, const char *format, ...) __attribute__((format(printf, 2, 3)));

@@ -27,6 +27,7 @@
  *
  * A session that resumes has a real password, so it reads the flags.
  */
+#define ZK_CALLER_SHELL    "zkcli"
 #define ZK_CALLER_QUESTION "zkfs-has-caller?"
 
 enum { ZK_CALLER_WORD_SIZE_MAX = 64, ZK_CALLER_SIZE_MAX = 3 * ZK_CALLER_WORD_SIZE_MAX + 2 };

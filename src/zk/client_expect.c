@@ -34,9 +34,7 @@ static bool next_expectation(struct jute_reader *expected, struct expectation *r
 		return false;
 	ret_expectation->part = (size_t)jute_read_int(expected);
 	ret_expectation->path = jute_read_ustring(expected);
-	ret_expectation->stat = ZK_STAT_ANY;
-	ret_expectation->stat.czxid = jute_read_long(expected);
-	ret_expectation->stat.aversion = jute_read_int(expected);
+	zk_stat_read(expected, &ret_expectation->stat);
 	return true;
 }
 

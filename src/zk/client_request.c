@@ -13,7 +13,7 @@ void zk_request_init(struct zk_request *request, int32_t opcode, enum zk_intent 
 {
 	*request = (struct zk_request){.opcode = opcode, .intent = intent};
 	buf_init(&request->frame, FRAME_SIZE_MAX);
-	buf_init(&request->expected, SIZE_MAX);                  /* it is smaller than the frame */
+	buf_init(&request->expected, SIZE_MAX);                  /* the caller bounds it */
 	buf_init(&request->caller, SIZE_MAX);                    /* zk_caller_format bounds it */
 	(void)buf_extend(&request->frame, ZK_REQUEST_HEAD_SIZE); /* within its maximum */
 }
@@ -38,13 +38,22 @@ size_t zk_request_size(const struct zk_request *request)
 	return request->frame.size - 4; /* the length word does not count itself */
 }
 
-void zk_request_expect_acl(struct zk_request *request, struct bytes path, zxid_t czxid,
-			   int32_t aversion)
+void zk_request_expect_stat(struct zk_request *request, struct bytes path,
+			    const struct zk_stat *stat)
 {
 	jute_write_int(&request->expected, request->part_count > 0 ? request->part_count - 1 : 0);
 	jute_write_ustring(&request->expected, path);
-	jute_write_long(&request->expected, czxid);
-	jute_write_int(&request->expected, aversion);
+	zk_stat_write(&request->expected, stat);
+}
+
+void zk_request_expect_acl(struct zk_request *request, struct bytes path, zxid_t czxid,
+			   int32_t aversion)
+{
+	struct zk_stat stat = ZK_STAT_ANY;
+
+	stat.czxid = czxid;
+	stat.aversion = aversion;
+	zk_request_expect_stat(request, path, &stat);
 }
 
 void zk_request_expect(struct zk_request *request, struct bytes path, zxid_t czxid)

@@ -50,9 +50,8 @@ struct zk_request {
 	unsigned losses;
 	struct buf frame;    /* room for length, xid and opcode, then the record */
 	int32_t part_count;  /* of a multi */
-	struct buf expected; /* for each zk_request_expect: part, path, czxid, aversion */
-	struct buf
-		caller; /* of a write, for zk_caller_format; it is sent where a server takes it */
+	struct buf expected; /* for each zk_request_expect: part, path, Stat */
+	struct buf caller;   /* of a write (caller.h); it is sent where a server takes it */
 };
 
 enum { ZK_REQUEST_HEAD_SIZE = 12 };
@@ -137,6 +136,9 @@ void zk_request_expect(struct zk_request *request, struct bytes path, zxid_t czx
 /* The same for a create, which depends on the ACL that the znode at path has. */
 void zk_request_expect_acl(struct zk_request *request, struct bytes path, zxid_t czxid,
 			   int32_t aversion);
+/* The same for any znode. A field of -1 matches every value. */
+void zk_request_expect_stat(struct zk_request *request, struct bytes path,
+			    const struct zk_stat *stat);
 
 /* How many bytes the request takes as a frame: what jute.maxbuffer limits. */
 size_t zk_request_size(const struct zk_request *request);

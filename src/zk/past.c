@@ -118,6 +118,7 @@ void zk_past_change_write(struct buf *buf, const struct zk_past_change *change)
 	jute_write_ustring(buf, change->host);
 	jute_write_ustring(buf, change->user);
 	jute_write_ustring(buf, change->program);
+	jute_write_int(buf, change->kinship);
 	if (!buf->error)
 		endian_put_u32(buf->data + begin, (uint32_t)(buf->size - begin - 4));
 }
@@ -151,6 +152,8 @@ static bool change_read(struct bytes encoded, struct zk_past_change *ret_change)
 		ret_change->user = jute_read_ustring(&reader);
 		ret_change->program = jute_read_ustring(&reader);
 	}
+	ret_change->kinship =
+		jute_left(&reader) > 0 ? jute_read_int(&reader) : ZK_PAST_CALLER_UNKNOWN;
 	return !reader.error && bytes_size(ret_change->path) > 0;
 }
 
@@ -225,6 +228,7 @@ static void log_write(struct buf *buf, const struct zk_past_log *log)
 	jute_write_strings(buf, &log->changes);
 	moment_write(buf, log->end);
 	moment_write(buf, log->older);
+	jute_write_boolean(buf, log->has_hidden);
 }
 
 static void log_read(struct jute_reader *reader, struct zk_past_log *ret_log)
@@ -237,6 +241,7 @@ static void log_read(struct jute_reader *reader, struct zk_past_log *ret_log)
 	ret_log->changes = jute_read_strings(reader);
 	ret_log->end = moment_read(reader);
 	ret_log->older = moment_read(reader);
+	ret_log->has_hidden = jute_left(reader) > 0 && jute_read_boolean(reader);
 	for (size_t at = 0; !reader->error && jute_strings_next(&ret_log->changes, &at, &encoded);)
 		if (bytes_is_null(encoded) || !change_read(encoded, &change))
 			jute_fail(reader);

@@ -30,11 +30,11 @@
  *	           vector<ACL> last, vector<ustring> children, int lost counter,
  *	           vector<ACL> newest (not from 1.3.0)
  *	  LOG      long zxid, int index, bool complete, vector<buffer> changes,
- *	           moment end, moment older
+ *	           moment end, moment older, bool hidden (not from 1.3.0)
  *	moment     long zxid, long time
  *	change     long zxid, int index, long time, int opcode, ustring path, int size,
  *	           long session, ustring address, ustring ids, int session's end,
- *	           ustring host, ustring user, ustring program (these are not from 1.3.0)
+ *	           ustring host, ustring user, ustring program, int kinship (not from 1.3.0)
  *
  * A later version may append fields to a question, an answer and a change.
  *
@@ -128,6 +128,12 @@ enum zk_past_session_end {
 	ZK_PAST_SESSION_EXPIRED,
 };
 
+/*
+ * Whether a change has the session and the caller (caller.h) of the one before it in its page. Any
+ * reader may know that. An editor's save is several such changes; those of zkcli never are.
+ */
+enum zk_past_kinship { ZK_PAST_CALLER_UNKNOWN, ZK_PAST_SAME_CALLER, ZK_PAST_OTHER_CALLER };
+
 struct zk_past_change {
 	zxid_t zxid;
 	int32_t index;
@@ -141,6 +147,7 @@ struct zk_past_change {
 	struct bytes ids;                 /* "scheme:user", separated by commas */
 	struct bytes host, user, program; /* the client's claim, escaped already (caller.h) */
 	enum zk_past_session_end session_end;
+	int32_t kinship; /* enum zk_past_kinship */
 };
 
 /* The moment after a transaction. */
@@ -165,6 +172,8 @@ struct zk_past_log {
 	 */
 	struct zk_past_moment end;
 	struct zk_past_moment older;
+	/* Of a backward log of "/" and one transaction: it left out a change that is no notice. */
+	bool has_hidden;
 };
 
 struct zk_past_answer {

@@ -20,7 +20,12 @@
  * The name has the form of a lock contender, which all releases of the mount ignore:
  *
  *	session:16 hex | hash of the source's path:16 hex | "__rlock__2147483647"
+ *
+ * Its value is empty unless the renaming process has also created the source, as sed -i does. The
+ * history shows that by the size, so an undo does not bring such a source back.
  */
+#define RENAME_MARKER_OF_TEMPORARY "t"
+
 struct rename_marker {
 	uint64_t session;
 	uint64_t source_hash;

@@ -5,6 +5,8 @@ EXTRA_DIST += \
 	%D%/apache-data.py \
 	%D%/apache-keys.py \
 	%D%/apache-keys.txt \
+	%D%/apply-races.py \
+	%D%/apply-trees.py \
 	%D%/authors.sh \
 	%D%/browser.py \
 	%D%/budget.sh \

@@ -11,6 +11,7 @@ import argparse
 import os
 import random
 import re
+import shutil
 import signal
 import tarfile
 import threading
@@ -101,7 +102,7 @@ class Service(threading.Thread):
         super().__init__(daemon=True)
         self.host, self.recipe, self.state = host, recipe, host.home / recipe
         write(self.state / "script",
-              re.sub(r"/(zk|srv|etc/nginx)\b", lambda m: f"{host.home}{m[0]}", script))
+              re.sub(r"/(zk|etc/nginx)\b", lambda m: f"{host.home}{m[0]}", script))
         self.launch()
         self.start()
 
@@ -158,6 +159,10 @@ class Trial:
     def set_up(self):
         for name, text in PROGRAMS.items():
             write("bin/" + name, PRELUDE + text)
+        servers = ",".join(host.address for host in self.cluster.servers)
+        login = '-authfile "$JUDGE/auth"' if self.cluster.has_nodes else ""
+        write("bin/switch/zkcli",
+              f'{PRELUDE}exec {shutil.which("zkcli")} -server {servers} {login} "$@"')
         write("sick", "")
         self.run(self.recipes["etc"] if self.cluster.has_nodes else "mkdir /zk/etc")
         self.run(self.recipes["setup"] + "echo precious >/zk/app/saved")
@@ -232,13 +237,13 @@ class Trial:
             write(name, version)
         write("sick", self.chance.choice(self.hosts).name)
         publisher = self.chance.choice(self.hosts)
-        for name in ("publish/web.conf", "srv/config/web", "switch/key.pem", "switch/cert.pem",
+        for name in ("publish/web.conf", "switch/key.pem", "switch/cert.pem",
                      "switch/web.conf"):
             write(publisher.home / name, version)
         work = [self.start(host, recipe)
                 for host in self.hosts for recipe in ("put", "cron", "restart")]
         self.run(f"echo bad-{version} >/zk/tmp/bad && mv /zk/tmp/bad /zk/jobs/.sequential/entry-1-")
-        for recipe in "switch", self.chance.choice(["publish", "mirror"]):
+        for recipe in "switch", "publish":
             delay = self.chance.uniform(0, 1.5)  # before the fault, or during it
             work.append(self.start(publisher, recipe, f"sleep {delay:.2f}\n{self.recipes[recipe]}"))
         return work
