@@ -36,6 +36,7 @@ EXTRA_DIST += \
 	%D%/steps/locks.py \
 	%D%/steps/outages.py \
 	%D%/steps/paths.py \
+	%D%/steps/publishing.py \
 	%D%/steps/races.py \
 	%D%/steps/storms.py \
 	%D%/steps/undo.py

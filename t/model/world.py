@@ -21,6 +21,7 @@ class World:
         self.setup, self.programs, self.folder = setup, programs, folder
         self.cleanup = contextlib.ExitStack()
         self.local = Local(folder / "local")
+        self.staging = Local(folder / "staging")    # the directory for zkcli apply
         self.tree = {}      # what the local file system has
         self.acls = AclJudge(self)
         self.mounts, self.daemons = [], []
@@ -28,6 +29,7 @@ class World:
         self.held = {}      # by (mount number, uid, slot)
         self.moments = []   # zxids to revert to, with their trees
         self.versions = {}  # the data versions at each of those zxids
+        self.applies = []   # undo commands, each with the znodes before and after its apply
         self.numbers = {}   # the highest sequence number that each path has given
 
     # ---- life

@@ -9,4 +9,4 @@ A step is a function of the world and of plain values, so that it can be printed
 in other states than they were chosen for, so a step begins with require() for what it needs.
 """
 from . import (absences, checks, clients, descriptors, handovers, locks, outages,  # noqa: F401
-               paths, races, storms, undo)
+               paths, publishing, races, storms, undo)

@@ -21,7 +21,7 @@ def zkcli(world, *words, login=LOGIN, statuses=(0,), server=None):
     server = server or world.servers.address
     done = subprocess.run([world.programs.zkcli, "-q", "-e", "-server", server],
                           input=f"sync /\n{' '.join(words)}\n", text=True, capture_output=True,
-                          env={**product_environment(), "ZKCLI_AUTH": "digest:" + login},
+                          env={**product_environment(), "ZKCLI_AUTH": login and "digest:" + login},
                           timeout=PATIENCE_SECONDS)
     expect_no_crash("zkcli", done.stderr)
     expect(done.returncode in statuses, f"zkcli {words[0]} succeeds", done.stderr)

@@ -79,6 +79,8 @@ def has_new_value_and_counter(world, path, old, new):
     """A notice may have changed the pzxid since, so only the history shows it."""
     if old.stat.czxid != new.stat.czxid or old.stat.mzxid == new.stat.mzxid:
         return False
+    if world.servers.kind.is_apache:
+        return new.stat.pzxid >= new.stat.mzxid
     _, stat = world.znodes.zk.get(f"/zookeeper/at/{new.stat.mzxid:#x}{world.znodes.full(path)}")
     return stat.pzxid == stat.mzxid
 
@@ -117,6 +119,12 @@ def settle(world, name, old, new):
             mount.unreported.add(name)
 
 
+def settle_all(world, before, after):
+    close_reverted(world, before, after)
+    for name, new in after.items():
+        settle(world, name, before.get(name, new), new)
+
+
 @step(4, lambda pick: (pick.among("", pick.likely()), pick.among(1, 1, 2, 3),
                        *pick.among([], [], ["--missing"])))
 def revert(world, path, age, *flags):
@@ -132,9 +140,7 @@ def revert(world, path, age, *flags):
             judge_tree(path, flags, old, before, after)
             if "is not restored" not in done.stderr:
                 judge_versions(world, zxid, before, after)
-        close_reverted(world, before, after)
-        for name, new in after.items():
-            settle(world, name, before.get(name, new), new)
+        settle_all(world, before, after)
 
 
 def move_secret(world, actor, top, chance):
