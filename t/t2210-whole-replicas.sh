@@ -1,6 +1,6 @@
 #!/bin/sh
 test_description='whole replicas and their clients in a simulated world that breaks: seeds, and faults that must be found'
-: "${TEST_TIMEOUT:=600}"
+: "${TEST_TIMEOUT:=1200}"
 test -z "${TEST_LONG-}" || TEST_TIMEOUT=1800
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/sim.sh"

@@ -13,7 +13,7 @@ generate () {
 }
 
 test_expect_success 'the seeds with one zkfsd pass' '
-	generate 2 4 6 7 8 10 11 12 13 14 16 17 33
+	generate 2 4 6 7 8 10 11 12 13 14 16 17 33 154
 '
 
 test_expect_success 'the seeds with an ensemble, nodes or an embedded server pass' '

@@ -113,17 +113,17 @@ static struct buf *add_checks(struct zk_client *client, struct call *call, int32
 struct buf *zk_client_choose_frame(struct zk_client *client, struct call *call, int32_t *ret_opcode)
 {
 	struct buf *frame = add_checks(client, call, ret_opcode);
-	size_t size = frame->size - 4 + call->caller.size + ZK_CALLER_TAIL_SIZE;
+	size_t plain_size = frame->size,
+	       size = plain_size - 4 + call->caller.size + ZK_CALLER_TAIL_SIZE;
 
-	if (call->caller.size == 0 || size > client->offer.caller_frame_size_max)
+	if (call->caller.size == 0 || size > client->offer.caller_frame_size_max ||
+	    size + 4 > frame->size_max)
 		return frame;
-	if (frame == &call->frame) {
-		frame = &client->checked_frame;
-		buf_reset(frame);
-		buf_append(frame, call->frame.data, call->frame.size);
-	}
+	/* The caller lies after the end of the frame, so a large value is not copied for it. */
 	zk_caller_write(frame, buf_bytes(&call->caller));
-	return frame;
+	client->frame_with_caller = *frame;
+	buf_truncate(frame, plain_size);
+	return &client->frame_with_caller;
 }
 
 /* ---- the reply ---- */

@@ -246,6 +246,7 @@ struct zk_client {
 	bool is_size_given;     /* by the options */
 	bool has_met_callers;   /* a server of this ensemble has taken them */
 	struct buf checked_frame;
+	struct buf frame_with_caller; /* It borrows the memory of that frame, or of a call's. */
 
 	/* requests */
 	struct list control; /* the session's own, before everything else */

@@ -21,13 +21,15 @@ static struct zk_past_answer read_cut(struct zk_past_answer answer, size_t cut_s
 
 static void a_log_without_its_end_is_malformed(void **state)
 {
-	const struct zk_past_answer sent = {.kind = ZK_PAST_LOG,
-					    .log = {.end = {9, 90}, .older = {5, 50}}};
+	const struct zk_past_answer sent = {
+		.kind = ZK_PAST_LOG, .log = {.end = {9, 90}, .older = {5, 50}, .has_hidden = true}};
 
 	assert_int_equal(read_cut(sent, 0).log.end.zxid, 9);
 	assert_int_equal(read_cut(sent, 0).log.older.time_ms, 50);
-	assert_int_equal(read_cut(sent, 32).status, ZK_PAST_FAILED);
-	assert_int_equal(read_cut(sent, 1).status, ZK_PAST_FAILED);
+	assert_true(read_cut(sent, 0).log.has_hidden);
+	assert_int_equal(read_cut(sent, 1).status, ZK_PAST_OK); /* as 1.3.0 ends it */
+	assert_int_equal(read_cut(sent, 33).status, ZK_PAST_FAILED);
+	assert_int_equal(read_cut(sent, 2).status, ZK_PAST_FAILED);
 }
 
 static void a_moment_without_its_time_is_malformed(void **state)
@@ -71,7 +73,7 @@ static void a_change_of_the_last_release_has_no_caller(void **state)
 
 		buf_init(&buf, SIZE_MAX);
 		zk_past_change_write(&buf, &change);
-		buf_truncate(&buf, buf.size - 3 * sizeof(int32_t));
+		buf_truncate(&buf, buf.size - 4 * sizeof(int32_t));
 		endian_put_u32(buf.data, (uint32_t)buf.size - 4);
 		changes.encoded = buf_bytes(&buf);
 		assert_true(zk_past_changes_next(&changes, &at, &change));
