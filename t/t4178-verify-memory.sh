@@ -80,16 +80,17 @@ test_expect_success 'a log with large writes' - <<\EOT
 	is_verified_leanly put_tree_back
 EOT
 
-# yields ARGUMENT...: zkfsd waits for the FIFO, and the kernel would kill it first.
+# yields ARGUMENT...: zkfsd waits for a FIFO, and the kernel would kill it first.
 yields () {
-	"$builddir/zkfsd" "$@" &
+	"$builddir/zkfsd" "$@" 1<>unread &
 	yielding=$!
 	wait_for 10 "grep -x 1000 /proc/$yielding/oom_score_adj" &&
 	kill $yielding && ! wait $yielding
 }
 
 test_expect_success 'the kernel kills them before a server' '
-	mkfifo fifo.cfg && yields --verify fifo.cfg && yields --backup never fifo.cfg
+	mkfifo fifo.cfg unread && yields --verify fifo.cfg && yields --backup never fifo.cfg &&
+	yields --dump / one/data
 '
 
 test_done

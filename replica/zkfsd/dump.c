@@ -6,6 +6,7 @@
 
 #include "replica/data/restore_source.h"
 #include "replica/store/store.h"
+#include "replica/system/process.h"
 #include "src/base/endian.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -105,6 +106,7 @@ int dump_print(const char *path, const char *name)
 	char *whole = realpath(name, NULL);
 	int error;
 
+	process_yield_memory();
 	log_set_level(LOG_LEVEL_WARN);
 	error = whole ? restore_source_load(whole, NULL, &source, &why)
 		      : error_set(&why, -errno, "%s: %s", name, strerror(errno));
