@@ -78,7 +78,7 @@ enum handle_name {
 /* What a handle has to do about the due attributes of its file: see fs/file/due.h. */
 struct handle_duty {
 	bool has_due;         /* its commit stores them */
-	struct author author; /* who has changed them last */
+	struct author author; /* of their latest change */
 	bool clears_setuid; /* a user other than root has written since the last commit or chmod */
 	bool stores_ahead;  /* due_store_ahead is under way */
 	struct storing *after_ahead; /* the due_store that waits for that, or NULL */

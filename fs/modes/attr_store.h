@@ -18,7 +18,7 @@
  */
 struct attr_change {
 	struct attrs attrs;   /* the fields to set */
-	struct author author; /* who has asked for it */
+	struct author author; /* of the system call */
 	zxid_t mzxid;         /* of the version that the mtime belongs to; 0: the current one */
 	bool follows_mv;      /* the notice must leave the trace of the rename marker intact */
 	int32_t aversion;     /* with follows_mv: at the mv. A later change of attributes wins */
