@@ -14,6 +14,13 @@ wipe () {
 	rm -rf "$@" || rm -rf "$@"
 }
 
+# is_settled NAME: a removal during a repair ends the server. Writes resume before the repair has
+# opened the new tree, and the next segment of the log is made after that.
+is_settled () {
+	generation=$(basename "$1"/data/zkfs-1/tree.*.db .db) &&
+	wait_for 20 "ls $1/data/zkfs-1/log.${generation#tree.}.next.db-wal"
+}
+
 # cli NAME COMMAND...
 cli () {
 	cli_server=$(address_of "$1")
@@ -68,14 +75,13 @@ test_expect_success 'a single server keeps a write that follows a removal' '
 
 test_expect_success 'a server that has not written yet is repaired, with its lock, mode and address' '
 	stop_zkfsd one && chmod 700 one/data/zkfs-1 && start_zkfsd one && : >one/log &&
-	wait_for 20 "ls one/data/zkfs-1/log.*.next.db-wal" &&
-	wipe one/data && cli one create /first && test_grep "was repaired" one/log &&
+	is_settled one && wipe one/data && cli one create /first && test_grep "was repaired" one/log &&
 	test_equal 700 "$(stat -c %a one/data/zkfs-1)" && test -s one/data/zkfs-1/address &&
 	! flock -n one/data/zkfs-1 true
 '
 
 test_expect_success 'a stop right after the removal loses nothing' '
-	wipe one/data && stop_zkfsd one && start_zkfsd one && is_filled one 100
+	is_settled one && wipe one/data && stop_zkfsd one && start_zkfsd one && is_filled one 100
 '
 
 test_expect_success 'dataDir and dataLogDir are repaired, each alone and both together' '
@@ -113,7 +119,7 @@ test_expect_success "so are another server's databases in the directory, and Apa
 test_expect_success 'at the daily limit writes wait, and a restart keeps everything' '
 	for round in 1 2 3
 	do
-		wipe one/data/zkfs-1 && cli one create /round$round || return 1
+		wipe one/data/zkfs-1 && cli one create /round$round && is_settled one || return 1
 	done &&
 	wipe one/data/zkfs-1 && is_held one "restart the server" &&
 	stop_zkfsd one && start_zkfsd one && resumes one && cli one stat /round3 && stop_zkfsd one
