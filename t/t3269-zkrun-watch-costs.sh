@@ -59,6 +59,7 @@ all=31 no_read=30
 
 test_expect_success 'a tree of 1,000 files' - <<\EOT
 	start_server && start_proxy proxy && mount_zkfs other && echo x >other/unrelated &&
+	mkdir other/empty &&
 	zk run <<-\EOF
 	zk.create("/t", None)
 	zk.create("/t/poke", b"x")
@@ -71,11 +72,12 @@ test_expect_success 'a tree of 1,000 files' - <<\EOT
 	EOF
 EOT
 
+# sync opens its directory. Opening m would continue the first walk, and could start read-ahead in /t.
 for options in watch=tree watch=nodes noinotify
 do
 	test_expect_success "$options: neither a chmod elsewhere nor a change causes a walk" - <<-\EOT
 		watch_tree $options && look && chmod 600 other/unrelated &&
-		chmod 644 other/unrelated && sync m &&
+		chmod 644 other/unrelated && sync m/empty &&
 		calls=$(calls) && requests=$(requests) &&
 		runs_after zk set /t/3/4 new && test_equal 2 "$(run_count)" &&
 		echo "$(($(calls) - calls)) calls, $(($(requests) - requests)) requests" &&
