@@ -59,7 +59,7 @@ has_ended_or_started () {
 	! alive "$(cat "$1/pid")" || grep -q "is server $1 of" "$1/log"
 }
 
-# These are the refusals that the manual lists. The operator then empties the member.
+# These are the refusals that replica/data/triage.h lists. The operator then empties the member.
 await_start () {
 	wait_for 60 "has_ended_or_started $1" || return
 	if alive "$(cat "$1/pid")"

@@ -7,6 +7,9 @@
  * A start has failed with this error and sentence. Apply store/store_triage.h as the configuration
  * allows, and log the result. Return 0 if the start should be tried again.
  *
+ * A damaged member gives up its data, unless there are fewer than three voters, the data has never
+ * been in the ensemble, myid or state.db is unreadable, or a file claims a newer format.
+ *
  * A single server recovers a proven live copy (live_copy.h) that lacks only the end of its log.
  * Any other refusal of damaged data names the command that keeps what is intact.
  */
