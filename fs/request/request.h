@@ -22,6 +22,7 @@
  * caller holds, so that the notifier passes those over (fs/events/inject.h):
  *   request_locks_dir    lookup, readdir, create, mknod, mkdir, link, unlink, rmdir, rename
  *   request_locks_inode  write, fsync, setattr, fallocate, link
+ * On Linux 5.10 and 6.1, but not 6.12, O_CREAT of an existing file needs its directory's lock.
  *
  * The success of a change reaches the kernel only when no other mount can miss it
  * (fs/core/fresh.h). The handler does not notice that, and no signal ends that wait.
