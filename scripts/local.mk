@@ -76,6 +76,28 @@ EXTRA_DIST += %D%/rpm/zkfs.spec \
 monitoringdir = $(pkgdatadir)/monitoring
 dist_monitoring_DATA = %D%/monitoring/alerts.yml %D%/monitoring/dashboard.json
 
+# The longer recipes of zkfs-recipes(7).
+examplesdir = $(docdir)/examples
+dist_examples_DATA = %D%/examples/leader.service
+dist_examples_SCRIPTS = \
+	%D%/examples/barrier.py \
+	%D%/examples/config.py \
+	%D%/examples/config.sh \
+	%D%/examples/cron.py \
+	%D%/examples/leader.py \
+	%D%/examples/load.sh \
+	%D%/examples/put.py \
+	%D%/examples/register.py \
+	%D%/examples/register.sh \
+	%D%/examples/restart.py \
+	%D%/examples/restart.sh \
+	%D%/examples/save.sh \
+	%D%/examples/semaphore.sh \
+	%D%/examples/services.py \
+	%D%/examples/upstream.sh \
+	%D%/examples/work.py \
+	%D%/examples/work.sh
+
 # bash-completion looks here if the prefix is /usr or /usr/local.
 completiondir = $(datadir)/bash-completion/completions
 dist_completion_DATA = %D%/completion/zkcli

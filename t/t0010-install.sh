@@ -32,6 +32,14 @@ test_expect_success 'programs and manual pages are where they belong' - <<\EOT
 	done
 EOT
 
+test_expect_success 'the examples are installed, and are those that zkfs-recipes(7) names' - <<\EOT
+	examples=root$prefix/share/doc/zkfs/examples &&
+	diff -r "$srcdir/scripts/examples" "$examples" && test -x "$examples/work.sh" &&
+	grep -v '^\.\\"' "$srcdir/src/man/zkfs-recipes.7" | grep -oE '[a-z]+\.(sh|py|service)' |
+		grep -vx app.py | sort -u >named &&
+	ls "$examples" | sort | test_cmp named -
+EOT
+
 test_expect_success 'the sample configuration is where zkServer.sh looks for zoo.cfg' - <<\EOT
 	make_in_build install-sample DESTDIR="$TEST_WORK/own" prefix=/opt/zk &&
 	test -s own/opt/zk/conf/zoo_sample.cfg &&
@@ -64,7 +72,7 @@ test_expect_success 'nothing else is installed' - <<\EOT
 	! grep -v -e "^$prefix/bin/zk" -e "^$prefix/share/man/man[1578]/" \
 		-e "^$prefix/share/zkfs/monitoring/" -e "^$prefix/lib/systemd/system/zkfs-backup\." \
 		-e "^$prefix/lib/systemd/system-generators/zkfs-generator$" \
-		-e "^$prefix/share/bash-completion/completions/zk" \
+		-e "^$prefix/share/bash-completion/completions/zk" -e "^$prefix/share/doc/zkfs/examples/" \
 		-e "/zoo_sample\.cfg$" -e "^$helper_dir/mount\.zkfs$" installed
 EOT
 

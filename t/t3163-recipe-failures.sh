@@ -6,9 +6,9 @@ test_skip_file_without FUSE,KAZOO
 . "$srcdir/t/lib/recipes.sh"
 . "$srcdir/t/lib/releases.sh"
 
-# start_released MACHINE NAME: as start, with the page of the latest release.
+# start_released MACHINE NAME: as start, with the recipe of the latest release.
 start_released () {
-	mkdir -p released && git -C "$srcdir" archive "$release_commit" src/man | tar -C released -x &&
+	mkdir -p released && git -C "$srcdir" archive "$release_commit" scripts src/man | tar -C released -x &&
 	page_tree=released && start "$@" && page_tree=$srcdir
 }
 
@@ -40,7 +40,7 @@ test_expect_success 'the mounts, and the directories' set_up
 test_expect_success 'election: the Python leader outlasts a move to another server, but not an outage' - <<\EOT
 	start_proxy second && stop_proxy second && start_proxy first &&
 	address=$(cat first/addr),$(cat second/addr) && program a leader.py && address=$server_addr &&
-	sed -i 's/^    time.sleep(60)/    while True: time.sleep(0.1); print("tick", flush=True)/' a/leader.py &&
+	sed -i 's/^    time.sleep(60)/    while True: time.sleep(0.1); print("tick", flush=True)/' a/app.py &&
 	launch a env -C a HOST=a "$PYTHON" leader.py && wait_for 10 'test -e a/leads' &&
 	start_proxy second && stop_proxy first &&
 	wait_while_alive "$(cat a/pid)" 10 'test "$(sed 1,/CONNECTING/d a/log | grep -c tick)" -ge 10' &&

@@ -41,6 +41,7 @@ ln -sfr %{buildroot}%{_bindir}/zkfs %{buildroot}%{_sbindir}/mount.zkfs
 install -D -m 0644 scripts/debian/zoo.cfg %{buildroot}%{_datadir}/zkfs/zoo.cfg
 sed /clientGroup/d scripts/debian/zoo.cfg |
 	install -D -m 0644 /dev/stdin %{buildroot}%{_sysconfdir}/zkfs/zoo.cfg
+install -m 0644 NEWS README %{buildroot}%{_docdir}/zkfs
 install -D scripts/after-upgrade %{buildroot}%{_datadir}/zkfs/after-upgrade
 install -d %{buildroot}%{_unitdir} %{buildroot}%{_sharedstatedir}/zkfs
 sed 's,/etc/default/,%{_sysconfdir}/sysconfig/,' scripts/debian/zkfs.zkfsd.service \
@@ -86,7 +87,7 @@ fi
 
 %files
 %license LICENSE
-%doc NEWS README
+%{_docdir}/zkfs/
 %{_bindir}/zk*
 %{_sbindir}/mount.zkfs
 %{_datadir}/zkfs/

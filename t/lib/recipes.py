@@ -21,6 +21,7 @@ from pathlib import Path
 from cluster import Cluster, cut_off, frozen, read, say, server_killed, wait_for
 
 PAGE = os.environ["srcdir"] + "/src/man/zkfs-recipes.7"
+EXAMPLES = Path(os.environ["srcdir"], "scripts/examples")
 PRELUDE = """#!/bin/sh
 violated () { echo "$* on $HOST" >>"$JUDGE/verdicts"; }
 # The caller and its descendants hold a local lock until the last of them has ended.
@@ -77,10 +78,14 @@ STOPS = [stop + slow + fault for stop in ("mount-stopped", "zkrun-stopped")
          for slow in ("", "+slow") for fault in ("", "+expiry", "+mount-killed", "+mount-frozen")]
 
 
-def read_recipes(text):
+def read_recipes(page=PAGE):
+    """Return the scripts by name. An old page has them all, and the present one the short ones."""
+    text = Path(page).read_text()
     blocks = re.findall(r'^\.\\" (\w+)\.sh\n\.Bd[^\n]*\n(.*?)^\.Ed', text, re.M | re.S)
     recipes = {name: CALLERS.get(name, "{}").format(body.replace("\\e", "\\"))
                for name, body in blocks}
+    if page == PAGE:
+        recipes |= {path.stem: path.read_text() for path in EXAMPLES.glob("*.sh")}
     recipes["publish"] = re.search(r'Publish a version with\n\.Ql "(.*)"', text)[1]
     recipes["setup"] = recipes["setup"].partition("\n")[2]  # the cluster has mounted already
     return recipes
@@ -122,11 +127,10 @@ class Service(threading.Thread):
 
 class Trial:
     def __init__(self, arguments):
-        text = Path(arguments.page).read_text()
+        self.recipes = read_recipes(arguments.page)
         for old, new in CHANGES.items():
-            assert old in text or arguments.page != PAGE, old
-            text = text.replace(old, new)
-        self.recipes = read_recipes(text)
+            assert old in "".join(self.recipes.values()) or arguments.page != PAGE, old
+            self.recipes = {name: text.replace(old, new) for name, text in self.recipes.items()}
         self.chance = random.Random(arguments.seed)
         options = arguments.options
         if arguments.layout == "nodes":

@@ -6,7 +6,7 @@ address=''
 lock=leader
 page_tree=$srcdir
 
-# block NAME: that program out of the page in $page_tree, for $mount, $address and the election $lock.
+# block NAME: that recipe of the tree $page_tree, for $mount, $address and the election $lock.
 # Its pauses are shortened.
 block () {
 	(srcdir=$page_tree && recipe "$1") |
@@ -23,13 +23,10 @@ own () {
 	chmod +x "bin/$1"
 }
 
-# program MACHINE NAME: prints the name of the file that has it.
+# program MACHINE NAME: writes it to that machine's directory, beside the module app.py.
 program () {
-	mkdir -p "$1" &&
-	case $2 in
-	*.py) { block setup.py && cat own.py && block "$2"; } ;;
-	*) block "$2" ;;
-	esac >"$1/$2" &&
+	mkdir -p "$1" && cp app.py "$1" &&
+	block "$2" >"$1/$2" &&
 	test -s "$1/$2"
 }
 
@@ -82,8 +79,8 @@ prereq_NOBODY () { as_nobody test -x "$TEST_WORK"; }
 # set_up: a server, m1 as the page mounts it, and m2 through a proxy.
 set_up () {
 	mkdir bin && own hostname 'echo "$HOST"' &&
-	cat >own.py <<-\EOF &&
-	import subprocess
+	cat >app.py <<-\EOF &&
+	import os, socket, subprocess, time
 	def own(name):
 	    return lambda job=b"": subprocess.run([name], input=job).returncode == 0
 	healthy, reload, backup, handle, restart = map(own, "healthy reload backup handle restart".split())

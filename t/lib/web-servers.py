@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 from cluster import Cluster, read, wait_for
-from recipes import PAGE, PRELUDE, Service, read_recipes, write
+from recipes import PRELUDE, Service, read_recipes, write
 
 HAPROXY_CFG = """global
     maxconn 100
@@ -35,7 +35,7 @@ PROGRAMS = {
         rm "$JUDGE/down.$HOST" """,
     "register/healthy": "curl -sf --noproxy '*' -o /dev/null 127.0.0.1:8080",
 }
-RECIPES = read_recipes(Path(PAGE).read_text())
+RECIPES = read_recipes()
 
 
 def answer(host, port=8080):

@@ -475,8 +475,13 @@ own_changes_are_raised_once () {
 	test_cmp expected "out-${own_in%%/*}.before"
 }
 
-# recipe NAME: the program of that name in zkfs-recipes(7).
+# recipe NAME: the program of that name in scripts/examples, or else in zkfs-recipes(7).
 recipe () {
+	if test -e "$srcdir/scripts/examples/$1"
+	then
+		cat "$srcdir/scripts/examples/$1"
+		return
+	fi
 	awk -v mark=".\\\\\" $1" '
 		$0 == mark { marked = 1 }
 		marked && /^\.Ed/ { exit }
