@@ -168,7 +168,10 @@ class Trial:
         write("bin/switch/zkcli",
               f'{PRELUDE}exec {shutil.which("zkcli")} -server {servers} {login} "$@"')
         write("sick", "")
-        self.run(self.recipes["etc"] if self.cluster.has_nodes else "mkdir /zk/etc")
+        if self.cluster.has_nodes:
+            self.run(self.recipes["etc"].replace("/etc/zkfs/login.auth", '"$JUDGE/auth"'))
+        else:
+            self.run("mkdir /zk/etc")
         self.run(self.recipes["setup"] + "echo precious >/zk/app/saved")
         for host in self.hosts:
             if self.cluster.has_nodes:
