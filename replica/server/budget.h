@@ -53,7 +53,10 @@ struct budget_plan {
 
 struct budget_plan budget_divide(const struct budget *budget, const struct budget_use *use);
 
-/* Return whether the tree is within the allowance for inherited_size. */
+/*
+ * Return whether the tree is within the allowance for inherited_size. A tree that was over its
+ * limit at an upgrade may grow by about 3% of the budget, unless memoryLimitMb is set.
+ */
 bool budget_is_inherited(const struct budget *budget, int64_t tree_size);
 
 /* The process can get headroom more bytes from the system. */
