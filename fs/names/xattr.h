@@ -10,6 +10,8 @@
  * without children becomes a directory. The names that the kernel and tools ask
  * for by themselves are answered without asking the server.
  *
+ * user.zk.mount_namespace is the inode number of the mount namespace of zkfs, for zkrun.
+ *
  * user.zk.journal is a ticket: the current position of fs/cache/journal.h, a dot, and its proof.
  * user.zk.journal.TICKET[.POSITION] of the same directory has a line for each entry at or below
  * which something may have changed since the later of the two positions, or fails with EOVERFLOW.

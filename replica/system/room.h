@@ -7,7 +7,8 @@
  * When to say that a disk is nearly full. It has ROOM_LEVELS marks of free room,
  * each lower than the one before; each is told once when it is passed, and again
  * only after there was clearly more room than that. A replica ends when it can't
- * write, so this comes before.
+ * write, so this comes before. The marks are 10, 4 and 1 percent of the disk,
+ * or on a large one 4 GiB, 1 GiB and 256 MiB.
  *
  * Pure: the figures come from the caller, in bytes.
  */

@@ -2,6 +2,7 @@
 # Copies each new version of /zk/config/web to ./web.conf if your program "check FILE" accepts it,
 # and then runs your program "reload" until that succeeds.
 # It ignores an empty file, because a new file can be empty before its value arrives.
+# If the file or its directory is removed, the machine keeps its version until the file returns.
 # See zkfs-recipes(7).
 
 exec zkrun watch --retry 5 /zk/config/web sh -c '

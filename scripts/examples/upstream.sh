@@ -2,6 +2,8 @@
 # Keeps /etc/nginx/web.servers equal to the services in /zk/web, and reloads nginx.
 # Start it before nginx, and use the file as: upstream web { include web.servers; }
 # It skips values other than HOST:PORT, so that no machine can inject directives.
+# The old list stays while the new one is empty, unreadable or rejected. nginx rejects the whole
+# list if one host is unknown.
 # See zkfs-recipes(7).
 
 cd /etc/nginx || exit
