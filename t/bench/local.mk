@@ -14,7 +14,7 @@ t_bench_zkmany_SOURCES = %D%/zkmany.c $(load_tool)
 EXTRA_DIST += t/bench/bench t/bench/bench-ensemble t/bench/bench-failover t/bench/bench-growth \
 	t/bench/bench-data-check t/bench/bench-deleteall t/bench/bench-fleet t/bench/bench-lock \
 	t/bench/bench-fresh t/bench/bench-history t/bench/bench-mount t/bench/bench-starts
-EXTRA_DIST += %D%/bench-apply
+EXTRA_DIST += %D%/bench-apply %D%/bench-commands %D%/jobs
 EXTRA_DIST += %D%/bench-hiccups %D%/hiccups/clients.py %D%/hiccups/ensemble.py \
 	%D%/hiccups/faults.py %D%/hiccups/loads.py %D%/hiccups/report.py %D%/hiccups/rows.py \
 	%D%/hiccups/slow-sync.c %D%/hiccups/trial.py
