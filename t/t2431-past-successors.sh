@@ -85,6 +85,65 @@ test_expect_success 'a protected directory hides the names in its predecessor' '
 	as alice log -R / | grep HIDDEN
 '
 
+# No znode ends up private, so only the ACLs at the time of a change decide.
+test_expect_success 'random changes are listed exactly if all directories were readable then' - <<\EOT
+	zk run <<-\END &&
+	import random
+	from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+	acls = {True: OPEN_ACL_UNSAFE,
+	        False: [make_acl("world", "anyone", write=True, create=True, delete=True, admin=True)]}
+	draw, public, listed = random.Random(1), {}, []
+
+	def note(operation, path):
+	    if all(is_public for one, is_public in public.items() if (path + "/").startswith(one + "/")):
+	        listed.append(f"{operation} {path}")
+
+	def create(target, path):
+	    public[path] = draw.random() < 0.9
+	    target.create(path, acl=acls[public[path]])
+	    note("create", path)
+
+	def set_public(path, is_public):
+	    note("setACL", path)
+	    zk.set_acls(path, acls[is_public])
+	    public[path] = is_public
+
+	create(zk, "/r")
+	for _ in range(1500):
+	    path, choice = draw.choice(list(public)[:25]), draw.random()
+	    child = path + "/" + draw.choice(["a", "ab", "é"])
+	    subtree = sorted(one for one in public if (one + "/").startswith(path + "/"))
+	    if choice < 0.5 and child not in public:
+	        create(zk, child)
+	    elif choice < 0.7:
+	        zk.set(path, b"")
+	        note("setData", path)
+	    elif choice < 0.9:
+	        private = [one for one in public if not public[one]]
+	        set_public(*((private[0], True) if len(private) > 3 else (path, False)))
+	    elif len(subtree) < 5 and all(map(public.get, subtree)):
+	        multi = zk.transaction()
+	        for one in reversed(subtree):
+	            note("delete", one)
+	            multi.delete(one)
+	            del public[one]
+	        for one in subtree[:2]:
+	            create(multi, one)
+	        multi.commit()
+	for path in public:
+	    set_public(path, True)
+	assert 300 < len(listed) < 1400 and sum("delete" in line for line in listed) > 20, len(listed)
+	with open("expected", "w", encoding="utf-8") as file:
+	    print(*reversed(listed), sep="\n", file=file)
+	END
+	for top in /r /
+	do
+		cli log -R $top >out &&
+		awk '$5 ~ "^/r(/|$)" { print $3, $5 }' out >actual &&
+		test_cmp expected actual || return 1
+	done
+EOT
+
 test_expect_success 'the hashes in an old ACL need the admin permission under the newest' '
 	as alice create /hash x auth::cdrwa,world:anyone:ra && at=/zookeeper/at/$(now) &&
 	lines "delete /hash" "create /hash x auth::cdrwa,world:anyone:r" | as alice &&

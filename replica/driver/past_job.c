@@ -337,6 +337,8 @@ void past_job_run(struct past_job *job, struct undo_log_reader *reader)
 	struct jute_reader requests;
 
 	jute_reader_init(&requests, job->requests.data, job->requests.size, job->requests.size);
+	if (reader)
+		undo_log_begin_batch(reader);
 	do {
 		struct past_inquiry inquiry = {.job = job, .reader = reader, .due_us = due_us};
 
@@ -347,4 +349,6 @@ void past_job_run(struct past_job *job, struct undo_log_reader *reader)
 		buf_release(&inquiry.names);
 	} while (jute_left(&requests) > 0 && job->replies.size < TURN_SIZE_MAX &&
 		 usec_monotonic() < due_us);
+	if (reader)
+		undo_log_end_batch(reader);
 }

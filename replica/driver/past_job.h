@@ -72,8 +72,7 @@ void past_job_run(struct past_job *job, struct undo_log_reader *reader);
 struct past_inquiry {
 	struct past_job *job;
 	struct undo_log_reader *reader;
-	int64_t due_us;      /* A log pauses at this time, so that other clients get their turn. */
-	size_t lookup_count; /* A log has examined so many changes and directories. */
+	int64_t due_us; /* A log pauses at this time, so that other clients get their turn. */
 	struct zk_past_question question;
 	struct zk_past_answer answer;
 	struct error message;

@@ -6,8 +6,10 @@
 
 #include "replica/driver/past_job.h"
 #include "replica/server/author.h"
+#include "src/base/number.h"
 #include "src/zk/caller.h"
 #include "src/zk/opcode.h"
+#include "src/zk/path.h"
 #include "src/zk/rename_marker.h"
 
 enum {
@@ -19,94 +21,99 @@ enum {
 	SEARCH_STEP_SIZE = 128 << 10,
 	/* A page does so much work even if its time is over, as it may be on a busy machine. */
 	LOOKUP_COUNT_MIN = 32,
-	DIRECTORIES_KEPT = 16,
-};
-
-/* Whether the client may list a znode, between two zxids. */
-struct directory {
-	struct buf path;
-	zxid_t first_zxid;
-	zxid_t last_zxid;
-	bool exists;
-	bool is_listable;
 };
 
 struct listing {
 	struct past_inquiry *inquiry;
 	struct undo_log_query query;
-	struct directory directories[DIRECTORIES_KEPT]; /* by their depth */
-	struct buf last_caller; /* of the last change that was listed, as is the next */
+	/*
+	 * At the walk's place, the client may list every znode from the query's path down to
+	 * `open`, and not `closed`. Either is empty if none is known. They stay true because
+	 * the walk passes every change of these znodes.
+	 */
+	struct buf open;
+	struct buf closed;
+	size_t lookup_count;     /* of the changes and directories that were examined */
+	size_t lookup_count_min; /* 0 until the first change has been examined */
+	struct buf last_caller;  /* of the last change that was listed, as is the next */
 	session_id_t last_session_id;
 };
 
 /* ---- names ---- */
 
-/* A znode that did not exist then is not listable. */
-static int look_at(struct past_inquiry *inquiry, struct directory *directory, zxid_t zxid)
+static bool is_within(struct bytes path, const struct buf *directory)
 {
-	struct bytes path = buf_bytes(&directory->path);
-	struct undo_log_znode found;
-	int error = undo_log_read_metadata(inquiry->reader, zxid, path, &found, &inquiry->message);
+	return directory->size > 0 && zk_path_is_within(path, buf_bytes(directory));
+}
 
-	inquiry->lookup_count++;
-	directory->first_zxid = directory->last_zxid = zxid;
-	directory->exists = error != -ENOENT;
-	if (error == 0) {
-		if (found.stat.aversion == 0 && found.stat.czxid < zxid)
-			directory->first_zxid = found.stat.czxid;
-		error = past_may_read(inquiry, path, found.stat.czxid, &found.acls);
+static void keep_path(struct buf *kept, struct bytes path)
+{
+	buf_reset(kept);
+	buf_append(kept, path.data, bytes_size(path));
+}
+
+/* On the other side of this change, its znode may have another ACL, or be another znode. */
+static void forget_directory(struct listing *listing, const struct undo_log_change *change)
+{
+	bool is_top = bytes_equal(change->path, listing->query.path);
+
+	if (change->opcode == ZK_OP_SET_DATA)
+		return;
+	if (bytes_equal(buf_bytes(&listing->closed), change->path))
+		buf_reset(&listing->closed);
+	if (listing->open.size > 0 && zk_path_is_within(buf_bytes(&listing->open), change->path))
+		buf_truncate(&listing->open, is_top ? 0 : bytes_size(zk_path_parent(change->path)));
+}
+
+/* 1, 0 or an error, as for the next two functions. */
+static int may_list(struct listing *listing, struct bytes path, struct undo_log_place place)
+{
+	struct past_inquiry *inquiry = listing->inquiry;
+	struct zk_acls acls;
+	zxid_t czxid;
+	int result = undo_log_read_acls_at(inquiry->reader, place, path, &czxid, &acls,
+					   &inquiry->message);
+
+	listing->lookup_count++;
+	if (result == 0)
+		result = past_may_read(inquiry, path, czxid, &acls);
+	if (result >= 0)
+		keep_path(result ? &listing->open : &listing->closed, path);
+	return result == -ENOENT ? 0 : result;
+}
+
+/* The size of the deepest directory above the path that is known to be open, or 0. */
+static size_t find_open_size(const struct buf *open, struct bytes path)
+{
+	const uint8_t *text = path.data;
+	size_t found = 0;
+
+	if (open->size == 0)
+		return 0;
+	for (size_t at = 0; at <= open->size && at < bytes_size(path); at++) {
+		if (at < open->size && open->data[at] != text[at])
+			break;
+		if (text[at] == '/')
+			found = at > 0 ? at : 1;
 	}
-	directory->is_listable = error > 0;
-	return error > 0 || error == -ENOENT ? 0 : error;
+	return found;
 }
 
-static bool is_known_at(const struct directory *directory, zxid_t zxid)
-{
-	return zxid >= directory->first_zxid && zxid <= directory->last_zxid;
-}
-
-/* Most directories still exist with their first ACL, so the present answers for all changes. */
-static int find_directory(struct past_inquiry *inquiry, struct directory *directory,
-			  struct bytes path, zxid_t zxid)
-{
-	int error = 0;
-
-	if (!bytes_equal(buf_bytes(&directory->path), path)) {
-		buf_reset(&directory->path);
-		buf_append(&directory->path, path.data, bytes_size(path));
-		error = look_at(inquiry, directory, inquiry->job->tree_zxid);
-	}
-	return error < 0 || is_known_at(directory, zxid) ? error
-							 : look_at(inquiry, directory, zxid);
-}
-
-/* 1, 0 or an error. */
 static int may_name(struct listing *listing, const struct undo_log_change *change)
 {
-	zxid_t zxid = change->place.zxid;
-	size_t top_size = bytes_size(listing->query.path), depth = 0;
+	size_t top_size = bytes_size(listing->query.path);
+	size_t open_size = find_open_size(&listing->open, change->path);
 	const char *path = change->path.data;
+	int result = !is_within(change->path, &listing->closed) ||
+		     bytes_size(change->path) == listing->closed.size;
 
-	for (size_t size = top_size; size < bytes_size(change->path); size++) {
-		struct directory *directory;
-		int error;
-
-		if (size > top_size && path[size] != '/')
-			continue;
-		directory = &listing->directories[depth++ % DIRECTORIES_KEPT];
-		error = find_directory(listing->inquiry, directory, bytes_of(path, size), zxid);
-		/* The transaction may have deleted the directory, too. */
-		if (error == 0 && !directory->exists) {
-			error = look_at(listing->inquiry, directory, zxid - 1);
-			directory->last_zxid = zxid;
-		}
-		if (error < 0 || !directory->is_listable)
-			return error;
-	}
-	return 1;
+	for (size_t size = number_max(top_size, open_size + 1);
+	     result > 0 && size < bytes_size(change->path); size++)
+		if (size == top_size || path[size] == '/')
+			result = may_list(listing, bytes_of(path, size), change->place);
+	return result;
 }
 
-/* 1, 0 or an error. */
 static int may_see(struct listing *listing, const struct undo_log_change *change)
 {
 	int result;
@@ -191,11 +198,17 @@ static void note_hidden(struct past_inquiry *inquiry, const struct undo_log_chan
 		inquiry->answer.log.has_hidden = true;
 }
 
-static bool is_page_over(const struct past_inquiry *inquiry)
+/* The first change has needed all of its directories, and the others share that cost. */
+static bool is_page_over(struct listing *listing)
 {
+	const struct past_inquiry *inquiry = listing->inquiry;
+
+	if (listing->lookup_count_min == 0)
+		listing->lookup_count_min = LOOKUP_COUNT_MIN + 2 * listing->lookup_count;
 	return inquiry->answer.log.changes.count >= PAGE_COUNT_MAX ||
 	       inquiry->scratch.size >= PAGE_SIZE_MAX ||
-	       (inquiry->lookup_count >= LOOKUP_COUNT_MIN && usec_monotonic() >= inquiry->due_us);
+	       (listing->lookup_count >= listing->lookup_count_min &&
+		usec_monotonic() >= inquiry->due_us);
 }
 
 /* A forward log takes no steps: it pauses before a gap, and its page must end there. */
@@ -240,8 +253,9 @@ static int fill_page(struct listing *listing)
 		result = next_change(listing, &change);
 		if (result != UNDO_LOG_CHANGE)
 			return result;
-		inquiry->lookup_count++;
+		listing->lookup_count++;
 		is_seen = may_see(listing, &change);
+		forget_directory(listing, &change);
 		if (is_seen == -ERANGE && !listing->query.is_forward)
 			return end_before(listing, &change);
 		if (is_seen < 0)
@@ -250,7 +264,7 @@ static int fill_page(struct listing *listing)
 			append(listing, &change);
 		else
 			note_hidden(inquiry, &change);
-	} while (!is_page_over(inquiry));
+	} while (!is_page_over(listing));
 	return result;
 }
 
@@ -312,13 +326,13 @@ int past_read_log(struct past_inquiry *inquiry)
 		log->is_complete = true;
 		return 0;
 	}
-	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
-		buf_init(&listing.directories[i].path, SIZE_MAX);
+	buf_init(&listing.open, SIZE_MAX);
+	buf_init(&listing.closed, SIZE_MAX);
 	buf_init(&listing.last_caller, SIZE_MAX);
 	result = fill_page(&listing);
 	buf_release(&listing.last_caller);
-	for (size_t i = 0; i < DIRECTORIES_KEPT; i++)
-		buf_release(&listing.directories[i].path);
+	buf_release(&listing.closed);
+	buf_release(&listing.open);
 	if (result < 0)
 		return result;
 	log->next = cursor_of(listing.query.place);

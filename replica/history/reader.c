@@ -16,6 +16,7 @@ struct undo_log_reader *undo_log_reader_new(struct undo_log *undo_log)
 	reader->undo_log = undo_log;
 	buf_init(&reader->present.bytes, SIZE_MAX);
 	buf_init(&reader->present.names, UNDO_LOG_CHILDREN_SIZE_MAX);
+	buf_init(&reader->path, SIZE_MAX);
 	undo_log_cursor_init(&reader->cursor, &undo_log->archive, &undo_log->archive_lock);
 	undo_log_cursor_init(&reader->newest_cursor, &undo_log->archive, &undo_log->archive_lock);
 	undo_log_cursor_init(&reader->walk.cursor, &undo_log->archive, &undo_log->archive_lock);
@@ -38,6 +39,7 @@ void undo_log_reader_free(struct undo_log_reader *reader)
 		return;
 	buf_release(&reader->present.bytes);
 	buf_release(&reader->present.names);
+	buf_release(&reader->path);
 	undo_log_cursor_release(&reader->cursor);
 	undo_log_cursor_release(&reader->newest_cursor);
 	undo_log_cursor_release(&reader->walk.cursor);
@@ -52,6 +54,16 @@ void undo_log_reader_free(struct undo_log_reader *reader)
 	buf_release(&reader->change_acls_bytes);
 	buf_release(&reader->result_bytes);
 	free(reader);
+}
+
+void undo_log_begin_batch(struct undo_log_reader *reader)
+{
+	reader->is_in_batch = true;
+}
+
+void undo_log_end_batch(struct undo_log_reader *reader)
+{
+	reader->is_in_batch = reader->may_reuse = false;
 }
 
 /* ---- the span ---- */
@@ -91,15 +103,34 @@ int undo_log_reader_finish(struct undo_log_reader *reader, int result, struct er
 	return error_set(ret_error, -ERANGE, "that moment is out of range: %s", ret_error->text);
 }
 
+static bool has_answer(const struct undo_log_reader *reader, struct bytes path,
+		       enum undo_log_want want)
+{
+	if (!reader->may_reuse || reader->present.lineage != reader->undo_log->lineage)
+		return false;
+	return bytes_is_null(path) ||
+	       (bytes_equal(path, reader->present.path) &&
+		(want == UNDO_LOG_WANT_STAT || (want == UNDO_LOG_WANT_DATA && reader->has_data)));
+}
+
 int undo_log_reader_ask(struct undo_log_reader *reader, struct bytes path, enum undo_log_want want,
 			struct error *ret_error)
 {
-	reader->present.path = path;
-	reader->present.wants_data = want == UNDO_LOG_WANT_DATA;
-	reader->present.wants_children = want == UNDO_LOG_WANT_CHILDREN;
-	if (undo_log_ask(reader->undo_log, &reader->present) < 0)
+	struct undo_log_present *present = &reader->present;
+
+	present->wants_data = want == UNDO_LOG_WANT_DATA;
+	if (has_answer(reader, path, want))
+		return 0;
+	buf_reset(&reader->path);
+	buf_append(&reader->path, path.data, bytes_size(path));
+	present->path = bytes_is_null(path) ? path : buf_bytes(&reader->path);
+	present->wants_children = want == UNDO_LOG_WANT_CHILDREN;
+	reader->has_data = present->wants_data;
+	reader->may_reuse = false;
+	if (undo_log_ask(reader->undo_log, present) < 0)
 		return error_set(ret_error, -ECANCELED, "the server is stopping");
-	return reader->present.is_recorded ? 0 : -ERANGE;
+	reader->may_reuse = reader->is_in_batch && present->is_recorded;
+	return present->is_recorded ? 0 : -ERANGE;
 }
 
 int undo_log_reader_ask_at(struct undo_log_reader *reader, zxid_t zxid, struct bytes path,
@@ -529,6 +560,24 @@ int undo_log_read_lost_counter(struct undo_log_reader *reader, struct bytes path
 	if (!error)
 		*ret_counter = deleted.stat.cversion;
 	return error;
+}
+
+int undo_log_read_acls_at(struct undo_log_reader *reader, struct undo_log_place place,
+			  struct bytes path, zxid_t *ret_czxid, struct zk_acls *ret_acls,
+			  struct error *ret_error)
+{
+	int error = undo_log_reader_ask_at(reader, place.zxid, path, UNDO_LOG_WANT_STAT, ret_error);
+	struct undo_log_record znode = {0};
+
+	if (!error)
+		error = undo_log_reader_find(reader, place, &reader->result_bytes, &znode,
+					     ret_error);
+	error = undo_log_reader_finish(reader, error, ret_error);
+	if (error)
+		return error;
+	*ret_czxid = znode.stat.czxid;
+	*ret_acls = znode.acls;
+	return 0;
 }
 
 int undo_log_read_result(struct undo_log_reader *reader, const struct undo_log_change *change,

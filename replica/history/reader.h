@@ -28,6 +28,10 @@ struct undo_log_walk {
 struct undo_log_reader {
 	struct undo_log *undo_log;
 	struct undo_log_present present;
+	struct buf path; /* of the present */
+	bool is_in_batch;
+	bool may_reuse; /* The loop has answered in this batch. */
+	bool has_data;  /* That answer includes the value. */
 	struct undo_log_cursor cursor;
 	/* It finds the deletes of successors, so that each cursor can keep its extent. */
 	struct undo_log_cursor newest_cursor;

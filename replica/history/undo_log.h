@@ -47,6 +47,13 @@ enum { UNDO_LOG_CHILDREN_SIZE_MAX = 256 << 20 };
 struct undo_log_reader *undo_log_reader_new(struct undo_log *undo_log);
 void undo_log_reader_free(struct undo_log_reader *reader);
 
+/*
+ * Between these two, a call sees every transaction that was applied before the batch began, and
+ * perhaps no later one. In return, consecutive calls about one path wait for the loop only once.
+ */
+void undo_log_begin_batch(struct undo_log_reader *reader);
+void undo_log_end_batch(struct undo_log_reader *reader);
+
 /* ---- the span ---- */
 
 /* Why there is no earlier history. The numbers are stored. */
@@ -225,6 +232,11 @@ struct undo_log_query {
 enum { UNDO_LOG_END, UNDO_LOG_CHANGE, UNDO_LOG_PAUSED };
 int undo_log_next_change(struct undo_log_reader *reader, struct undo_log_query *query,
 			 struct undo_log_change *ret_change, struct error *ret_error);
+
+/* The czxid and the ACL that another znode had just before the change at that place. */
+int undo_log_read_acls_at(struct undo_log_reader *reader, struct undo_log_place place,
+			  struct bytes path, zxid_t *ret_czxid, struct zk_acls *ret_acls,
+			  struct error *ret_error);
 
 /* The value and the ACL that a change left, which is not a delete. */
 int undo_log_read_result(struct undo_log_reader *reader, const struct undo_log_change *change,

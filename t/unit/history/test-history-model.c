@@ -567,10 +567,13 @@ static void check(struct model *model)
 	else if (model->gap_count <= UNDO_LOG_GAP_COUNT_MAX)
 		assert_int_equal(span.first_zxid, 0);
 	zxid = zxid < 0 ? 0 : zxid;
+	if (zxid % 2)
+		undo_log_begin_batch(model->recording->reader);
 	for (size_t i = 0; i < PATH_COUNT; i++)
 		check_znode(model, zxid, i, &span);
 	check_changes(model, &span);
 	check_time(model, zxid, &span);
+	undo_log_end_batch(model->recording->reader);
 	if (model->recording->log_count == 0)
 		check_rollback(model, zxid, &span);
 }

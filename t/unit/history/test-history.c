@@ -105,6 +105,27 @@ static void test_a_damaged_block_fails_only_the_reads_that_need_it(void **state)
 	assert_value(recording, zxid + 200, "/a", "new");
 }
 
+static void test_a_batch_asks_once_about_a_path_and_the_next_one_sees_later_writes(void **state)
+{
+	struct recording *recording = *state;
+	struct undo_log_znode znode;
+	zxid_t zxid;
+
+	recording_start(recording);
+	zxid = recording_create(recording, "/a", bytes_of_text("1"));
+	undo_log_begin_batch(recording->reader);
+	assert_int_equal(undo_log_read_metadata(recording->reader, zxid, bytes_of_text("/a"),
+						&znode, &recording->why),
+			 0);
+	assert_value(recording, zxid, "/a", "1");
+	recording_set(recording, "/a", bytes_of_text("2"));
+	assert_value(recording, zxid, "/a", "1");
+	assert_refused(recording, zxid + 1, "/a", -ERANGE, "out of range");
+	undo_log_end_batch(recording->reader);
+	undo_log_begin_batch(recording->reader);
+	assert_value(recording, zxid + 1, "/a", "2");
+}
+
 static void test_a_start_discards_a_file_with_a_damaged_table_and_the_older_ones(void **state)
 {
 	struct recording *recording = *state;
@@ -668,6 +689,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(test_a_damaged_block_fails_only_the_reads_that_need_it),
+		TEST(test_a_batch_asks_once_about_a_path_and_the_next_one_sees_later_writes),
 		TEST(test_a_start_discards_a_file_with_a_damaged_table_and_the_older_ones),
 		TEST(test_a_missing_file_ends_history_there),
 		TEST(test_the_log_restores_whatever_a_crash_cut_off),
