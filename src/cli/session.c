@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +15,8 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
+enum { REASON_SIZE = 2048 };
+
 struct session {
 	struct loop *loop;
 	struct client *client;
@@ -21,8 +24,8 @@ struct session {
 	char *chroot;
 	const struct session_alias *alias;
 	size_t server_count;
-	char *reason;
-	struct buf caller; /* of its writes; empty until the first */
+	char reason[REASON_SIZE]; /* never freed, since several answers may point to it */
+	struct buf caller;        /* of its writes; empty until the first */
 };
 
 /* ---- paths ---- */
@@ -180,7 +183,6 @@ void session_end(struct session *session, bool leaves)
 	client_free(session->client);
 	free(session->chroot);
 	buf_release(&session->caller);
-	free(session->reason);
 	free(session);
 }
 
@@ -333,14 +335,16 @@ static void on_reply(const struct zk_reply *reply, void *data)
 
 static const char *reason_of(struct session *session, int err)
 {
-	free(session->reason);
-	session->reason = NULL;
+	const char *error = client_last_error(session->client);
+
 	if (err == -EFBIG)
-		session->reason =
-			mem_printf("the request is longer than %zu bytes (jute.maxbuffer)",
-				   zk_client_frame_size_max(client_session(session->client)));
-	else if (*client_last_error(session->client))
-		session->reason = mem_strdup(client_last_error(session->client));
+		(void)snprintf(session->reason, REASON_SIZE,
+			       "the request is longer than %zu bytes (jute.maxbuffer)",
+			       zk_client_frame_size_max(client_session(session->client)));
+	else if (*error)
+		(void)snprintf(session->reason, REASON_SIZE, "%s", error);
+	else
+		return NULL;
 	return session->reason;
 }
 

@@ -83,7 +83,7 @@ struct answer {
 	zxid_t zxid;
 	bool has_stat;
 	struct zk_stat stat;
-	const char *reason; /* NULL, or what there is to say besides; valid until the next call */
+	const char *reason; /* NULL, or what there is to say besides; a later failure replaces it */
 
 	/* for session.c */
 	bool is_done;
