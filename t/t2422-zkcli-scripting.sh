@@ -1,6 +1,7 @@
 #!/bin/sh
 test_description='zkcli in scripts: unknown options, help, logins, values from standard input'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
+. "$srcdir/t/lib/trips.sh"
 
 zkcli () {
 	timeout 30 "$builddir/zkcli" -q -server "$server_addr" "$@"
@@ -119,6 +120,29 @@ test_expect_success 'SIGPIPE ends zkcli quietly when its output has no reader' -
 	} | head -n 1 &&
 	test "$(cat status)" = 141 &&
 	! test -s err
+EOT
+
+test_expect_success 'setAcl -R and replaceId do not wait for each znode' - <<\EOT
+	{ echo create /many && seq -f "create /many/%.0f" 150; } | zkcli multi &&
+	start_counter cli &&
+	for line in "setAcl -R /many ip:127.0.0.1:ra" "setAcl -R -D /many ip:127.0.0.1:rwa" \
+		"replaceId /many ip:127.0.0.1 world:anyone"
+	do
+		at_most_trips 25 cli zkcli -server "$counter_addr" $line || return 1
+	done &&
+	seq -f "getAcl -s /many/%.0f" 150 | zkcli >out &&
+	test_equal "150 150" "$(grep -c anyone out) $(grep -cx "aclVersion = 3" out)"
+EOT
+
+test_expect_success 'replaceId gives the reason for each ACL that gets too long' - <<\EOT
+	long=$(printf %0100000d 0) && zkcli create /long &&
+	for name in a b c
+	do
+		zkcli create /long/$name "" "world:anyone:ra$(printf ",digest:old:y:%s" r w c d a rw rc rd ra wc wd wa)" ||
+			return 1
+	done &&
+	test_status 1 zkcli replaceId /long digest:old:y "digest:new:$long" 2>err &&
+	test_equal 3 "$(grep -c "^the request is longer than" err)"
 EOT
 
 test_done

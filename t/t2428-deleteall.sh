@@ -1,5 +1,5 @@
 #!/bin/sh
-test_description='zkcli lists and deletes large subtrees'
+test_description='zkcli lists, changes and deletes large subtrees'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/revert.sh"
 . "$srcdir/t/lib/huge.sh"
@@ -73,6 +73,63 @@ test_expect_success 'ls waits for a reply that keeps arriving' '
 	(server_addr=127.0.0.1:$ret_port && cli -timeout 3000 ls /slow >names) &&
 	test_equal 160 "$(wc -w <names)"
 '
+
+test_expect_success 'setAcl -R lists a znode under its new ACL, and reports failures in their order' - <<\EOT
+	lines "create /mixed" "create /mixed/a" "create /mixed/b x world:anyone:r" \
+		"create /mixed/c x world:anyone:ca" "create /mixed/c/below" "create /mixed/d x world:anyone:r" | cli &&
+	cli setAcl -R /mixed ip:127.0.0.1:cdrwa >out &&
+	test_equal "NoAuth for /mixed/b NoAuth for /mixed/d" "$(echo $(sed "s/.* = //" out))" &&
+	cli getAcl /mixed/c/below | grep "'ip" &&
+	test_fails_with "Insufficient permission : /mixed/c" cli setAcl -R /mixed/c world:anyone:a &&
+	cli getAcl /mixed/c/below | grep "'ip"
+EOT
+
+# The proxy acts when the change of /top/20 is on its way, in the middle of those of its siblings.
+test_expect_success 'setAcl -R and replaceId cope with a chmod, a delete and a lost connection' - <<\EOT
+	with_lib zk run "$builddir/zkcli" "$server_port" "$TEST_SERVER" <<-\END
+	import proxy, subprocess
+	from kazoo.security import ACL, Id
+	def acl(name, mode):
+	    return [ACL(31, Id(*name.split(":"))), ACL(0, Id("digest", "zkfs=1;mode=%s:0" % mode))]
+	def race(command, act):
+	    zk.create("/top", acl=acl("world:anyone", "0644"))
+	    for number in range(10, 30):
+	        zk.create("/top/%d" % number, acl=acl("world:anyone", "06%02o" % number))
+	    acts = [act]
+	    def requests(client):
+	        for frame in proxy.frames(client):
+	            if proxy.opcode_of(frame) in (7, 10020) and b"/top/20" in frame and acts:
+	                if acts.pop()() == "cut":
+	                    return
+	            yield frame
+	    listener = proxy.listen()
+	    proxy.spawn(proxy.serve, listener, int(args[1]), requests)
+	    cli = subprocess.run([args[0], "-q", "-server", "%s:%d" % listener.getsockname(), *command.split()],
+	                         capture_output=True, text=True)
+	    acls = {int(name): zk.get_acls("/top/" + name)[0] for name in zk.get_children("/top")}
+	    zk.delete("/top", recursive=True)
+	    assert not acts
+	    for number in acls.keys() - {20}:
+	        assert acls[number] == acl("ip:127.0.0.1", "06%02o" % number), acls[number]
+	    return cli, acls.get(20)
+	def recreate():
+	    zk.delete("/top/20")
+	    zk.create("/top/20", acl=acl("world:anyone", "0400"))
+	for command in "setAcl -R /top ip:127.0.0.1:cdrwa", "replaceId /top world:anyone ip:127.0.0.1":
+	    cli, raced = race(command, lambda: zk.set_acls("/top/20", acl("world:anyone", "0400")))
+	    assert (cli.returncode, cli.stdout, raced) == (0, "", acl("ip:127.0.0.1", "0400")), cli
+	    cli, raced = race(command, lambda: zk.delete("/top/20"))
+	    assert cli.returncode == 0 and ("NoNode for /top/20" in cli.stdout) == ("-R" in command), cli
+	    cli, raced = race(command, recreate)
+	    if args[2] == "apache":
+	        assert cli.returncode == 1 and "/top/20 was replaced" in cli.stderr, cli
+	    else:
+	        assert (cli.returncode, raced) == (0, acl("ip:127.0.0.1", "0400")), cli
+	    cli, raced = race(command, lambda: "cut")
+	    assert raced == acl("ip:127.0.0.1", "0624"), cli
+	    assert args[2] == "apache" or (cli.returncode, cli.stdout) == (0, ""), cli
+	END
+EOT
 
 test_expect_success OURS 'a small subtree is deleted without a list' '
 	start_zkfsd small clientMemoryLimitMb=8 && fill /few 100 100 && fill /few 100 100 &&

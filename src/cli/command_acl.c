@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "src/base/number.h"
 #include "src/cli/command.h"
 #include "src/cli/messages.h"
 #include "src/cli/walk.h"
@@ -77,7 +78,7 @@ void command_acls(struct shell *shell, const char *text, struct buf *encoded,
 		*ret_acls = (struct zk_acls){.count = count, .encoded = buf_bytes(encoded)};
 }
 
-/* ---- the commands ---- */
+/* ---- reading an ACL ---- */
 
 int command_get_acl(struct shell *shell, const struct arguments *arguments)
 {
@@ -104,154 +105,233 @@ int command_get_acl(struct shell *shell, const struct arguments *arguments)
 	return status;
 }
 
-enum { SET_TRIES_MAX = 100, VERSION_ANY = -1, VERSION_IMPOSSIBLE = INT32_MIN };
+/* ---- changing ACLs ---- */
 
-struct change {
-	struct zk_acls acls;
-	int32_t version;
-	bool keeps_attrs;
-	bool has_hit_replacement; /* a new znode has got the attributes of a deleted one */
+enum {
+	SET_TRIES_MAX = 100,
+	VERSION_ANY = -1,
+	VERSION_IMPOSSIBLE = INT32_MIN,
+	BATCH_COUNT_MAX = 64,        /* znodes that are in flight together */
+	BATCHED_SIZE_MAX = 64 << 10, /* a larger request is answered before the next is sent */
 };
 
+/* One znode of a change. */
+struct target {
+	const char *path; /* as the user has it */
+	char *whole;
+	struct answer answer; /* to its last request */
+	zxid_t czxid;         /* that its setACL expects, or -1 */
+};
+
+/* What a command does to each znode. */
+struct change {
+	struct shell *shell;
+	/* Call send_acl, or leave the result in the answer. old is NULL unless reads_first. */
+	void (*edit)(struct change *change, struct target *target,
+		     const struct zk_get_acl_response *old);
+	void (*report)(struct change *change, struct target *target);
+	bool reads_first;
+	int32_t version;
+	bool has_failed;
+
+	struct zk_acls acls;          /* of setAcl */
+	struct zk_acl old_id, new_id; /* of replaceId, without permissions */
+};
+
+static void send_acl(struct change *change, struct target *target, const struct zk_acls *acls,
+		     int32_t version, zxid_t czxid)
+{
+	struct zk_request request;
+
+	zk_request_set_acl(&request, bytes_of_text(target->whole), acls, version);
+	if (czxid >= 0)
+		zk_request_expect(&request, bytes_of_text(target->whole), czxid);
+	target->czxid = czxid;
+	answer_release(&target->answer);
+	if (zk_request_size(&request) > BATCHED_SIZE_MAX)
+		(void)session_ask(change->shell->session, &request, &target->answer); /* its code */
+	else
+		session_begin(change->shell->session, &request, &target->answer);
+}
+
 /* A follower can lag, and must not fail a setACL that the leader would accept. */
-static int32_t get_newest_acl(struct shell *shell, struct bytes whole, struct answer *answer)
+static void read_newest_acls(struct session *session, struct target targets[], size_t count)
 {
 	struct zk_request request;
 	struct answer synced;
 
-	zk_request_sync(&request, whole);
-	session_begin(shell->session, &request, &synced);
-	zk_request_get_acl(&request, whole);
-	(void)session_ask(shell->session, &request, answer); /* the answer has the code */
-	session_abandon(shell->session, &synced);
+	zk_request_sync(&request, bytes_of_text(targets->whole));
+	session_begin(session, &request, &synced);
+	for (size_t i = 0; i < count; i++) {
+		answer_release(&targets[i].answer);
+		zk_request_get_acl(&request, bytes_of_text(targets[i].whole));
+		session_begin(session, &request, &targets[i].answer);
+	}
+	for (size_t i = 0; i < count; i++)
+		(void)session_wait(session, &targets[i].answer); /* the answer has the code */
+	session_abandon(session, &synced);
 	answer_release(&synced);
-	return answer->code;
+}
+
+static void edit_old_acl(struct change *change, struct target *target)
+{
+	struct zk_get_acl_response old;
+
+	zk_get_acl_response_read(&target->answer.body, &old);
+	if (target->answer.body.error)
+		target->answer.code = ZK_MARSHALLINGERROR;
+	else
+		change->edit(change, target, &old);
+}
+
+static void try_change(struct change *change, struct target targets[], size_t count)
+{
+	struct session *session = change->shell->session;
+
+	if (change->reads_first)
+		read_newest_acls(session, targets, count);
+	for (size_t i = 0; i < count; i++) {
+		targets[i].czxid = -1;
+		if (!change->reads_first)
+			change->edit(change, &targets[i], NULL);
+		else if (targets[i].answer.code == ZK_OK)
+			edit_old_acl(change, &targets[i]);
+	}
+	for (size_t i = 0; i < count; i++)
+		(void)session_wait(session, &targets[i].answer); /* the answer has the code */
 }
 
 /* A server without setACLIf checks only the version, which a new znode can have too. */
-static void check_same_znode(struct shell *shell, struct bytes whole, zxid_t czxid,
-			     struct jute_reader body, struct change *change)
+static void check_same_znode(struct change *change, const struct target *target)
 {
-	struct bytes path = session_path_inside(shell->session, whole);
+	struct jute_reader body = target->answer.body;
 	struct zk_stat stat;
 
-	zk_stat_read(&body, &stat);
-	if (body.error || stat.czxid == czxid)
+	if (target->czxid < 0 || target->answer.code != ZK_OK || target->answer.is_resolved)
 		return;
-	change->has_hit_replacement = true;
-	(void)shell_fail(shell, "%.*s was replaced while its ACL was set; check its mode and owner",
-			 path.size, (const char *)path.data);
+	zk_stat_read(&body, &stat);
+	if (body.error || stat.czxid == target->czxid)
+		return;
+	change->has_failed = true;
+	(void)shell_fail(change->shell,
+			 "%s was replaced while its ACL was set; check its mode and owner",
+			 target->path);
 }
 
-/* The setACL applies only to the version whose attributes it carries, so it undoes no chmod. */
-static int32_t set_keeping_attrs(struct shell *shell, struct bytes whole, struct change *change,
-				 struct answer *answer)
+/* A znode that another client has changed meanwhile is tried again, alone. */
+static void finish_target(struct change *change, struct target *target)
 {
-	struct zk_get_acl_response old;
-	struct zk_request request;
+	int tries_left = change->version == VERSION_ANY ? SET_TRIES_MAX : 1;
+
+	while (target->answer.code == ZK_BADVERSION && --tries_left > 0)
+		try_change(change, target, 1);
+	check_same_znode(change, target);
+	change->report(change, target);
+	answer_release(&target->answer);
+	free(target->whole);
+}
+
+static void change_all(struct shell *shell, const char *const paths[], size_t count, void *data)
+{
+	struct target targets[BATCH_COUNT_MAX];
+
+	for (size_t first = 0; first < count; first += BATCH_COUNT_MAX) {
+		size_t batch_count = (size_t)number_min((int64_t)(count - first), BATCH_COUNT_MAX);
+
+		for (size_t i = 0; i < batch_count; i++)
+			targets[i] = (struct target){
+				.path = paths[first + i],
+				.whole = session_path(shell->session, paths[first + i])};
+		try_change(data, targets, batch_count);
+		for (size_t i = 0; i < batch_count; i++)
+			finish_target(data, &targets[i]);
+	}
+}
+
+/* ---- setting an ACL ---- */
+
+/* The setACL applies only to the version whose attributes it carries, so it undoes no chmod. */
+static void set_acl(struct change *change, struct target *target,
+		    const struct zk_get_acl_response *old)
+{
 	struct zk_acls acls;
 	struct buf memory;
 	bool is_expected;
 
-	if (get_newest_acl(shell, whole, answer) != ZK_OK)
-		return answer->code;
-	zk_get_acl_response_read(&answer->body, &old);
-	if (answer->body.error)
-		return answer->code = ZK_MARSHALLINGERROR;
+	if (!old) {
+		send_acl(change, target, &change->acls, change->version, -1);
+		return;
+	}
 	/* The server reports a wrong -v, because its other errors take precedence. */
-	is_expected = change->version == VERSION_ANY || change->version == old.stat.aversion;
+	is_expected = change->version == VERSION_ANY || change->version == old->stat.aversion;
 	buf_init(&memory, SIZE_MAX); /* the command and the reply bound it */
-	acls = attrs_join_text(&change->acls, attrs_text_of(&old.acls), &memory);
-	zk_request_set_acl(&request, whole, &acls,
-			   is_expected ? old.stat.aversion : VERSION_IMPOSSIBLE);
-	zk_request_expect(&request, whole, old.stat.czxid);
+	acls = attrs_join_text(&change->acls, attrs_text_of(&old->acls), &memory);
+	send_acl(change, target, &acls, is_expected ? old->stat.aversion : VERSION_IMPOSSIBLE,
+		 old->stat.czxid);
 	buf_release(&memory);
-	answer_release(answer);
-	if (session_ask(shell->session, &request, answer) == ZK_OK && !answer->is_resolved)
-		check_same_znode(shell, whole, old.stat.czxid, answer->body, change);
-	return answer->code;
 }
 
-static int32_t set_acl(struct shell *shell, const char *path, struct change *change,
-		       struct answer *answer)
+static void report_failure(struct change *change, struct target *target)
 {
-	char *whole = session_path(shell->session, path);
-	int tries_left = change->version == VERSION_ANY ? SET_TRIES_MAX : 1;
-	struct zk_request request;
+	if (target->answer.code == ZK_OK)
+		return;
+	change->has_failed = true;
+	(void)shell_fail_code(change->shell, &target->answer, target->path);
+}
 
-	if (change->keeps_attrs) {
-		while (set_keeping_attrs(shell, bytes_of_text(whole), change, answer) ==
-			       ZK_BADVERSION &&
-		       --tries_left > 0)
-			answer_release(answer);
-	} else {
-		zk_request_set_acl(&request, bytes_of_text(whole), &change->acls, change->version);
-		(void)session_ask(shell->session, &request, answer); /* the answer has the code */
-	}
-	free(whole);
-	return answer->code;
+static void report_stat(struct change *change, struct target *target)
+{
+	report_failure(change, target);
+	if (target->answer.code == ZK_OK)
+		command_print_stat(change->shell, &target->answer);
 }
 
 /* As Apache's, it goes on after a failure, says so between the output, and succeeds. */
-static int set_one_of_many(struct shell *shell, const char *path, void *data)
+static void report_one_of_many(struct change *change, struct target *target)
 {
-	struct answer answer;
-
-	if (set_acl(shell, path, data, &answer) != ZK_OK) {
-		message_of_exception(&shell->out, answer.code, bytes_of_text(path));
-		buf_append_text(&shell->out, "\n");
-		shell_print(shell);
-	}
-	answer_release(&answer);
-	return SHELL_OK;
+	if (target->answer.code == ZK_OK)
+		return;
+	message_of_exception(&change->shell->out, target->answer.code, bytes_of_text(target->path));
+	buf_append_text(&change->shell->out, "\n");
+	shell_print(change->shell);
 }
 
 static int set_one(struct shell *shell, const char *path, struct change *change, bool shows_stat)
 {
 	char *whole = shell_path(shell, path);
-	struct answer answer;
-	int status = SHELL_OK;
 
 	if (!whole)
 		return SHELL_FAILED;
 	free(whole);
-	if (set_acl(shell, path, change, &answer) != ZK_OK)
-		status = shell_fail_code(shell, &answer, path);
-	else if (shows_stat)
-		command_print_stat(shell, &answer);
-	answer_release(&answer);
-	return status;
+	change->report = shows_stat ? report_stat : report_failure;
+	change_all(shell, &path, 1, change);
+	return SHELL_OK;
 }
 
 int command_set_acl(struct shell *shell, const struct arguments *arguments)
 {
 	const char *path = arguments->operands[0];
-	struct change change = {0};
+	struct change change = {.shell = shell, .edit = set_acl, .report = report_one_of_many};
 	struct buf encoded;
 	int status;
 
 	buf_init(&encoded, SIZE_MAX);
 	command_acls(shell, arguments->operands[1], &encoded, &change.acls);
-	change.keeps_attrs =
+	change.reads_first =
 		!arguments_have(arguments, "D") && bytes_is_null(attrs_text_of(&change.acls));
 	if (!command_version_option(shell, arguments_value(arguments, "v"), &change.version))
 		status = SHELL_FAILED;
 	else if (change.acls.count == 0)
 		status = shell_fail_code(shell, &(struct answer){.code = ZK_INVALIDACL}, NULL);
 	else if (arguments_have(arguments, "R"))
-		status = walk(shell, path, false, set_one_of_many, &change);
+		status = walk(shell, path, false, change_all, &change);
 	else
 		status = set_one(shell, path, &change, arguments_have(arguments, "s"));
 	buf_release(&encoded);
-	return change.has_hit_replacement ? SHELL_FAILED : status;
+	return change.has_failed ? SHELL_FAILED : status;
 }
 
 /* ---- replacing an identity ---- */
-
-struct replacement {
-	struct zk_acl old, new; /* without permissions */
-	bool has_failed;
-};
 
 static bool read_identity(struct shell *shell, const char *text, struct zk_acl *ret_acl)
 {
@@ -267,17 +347,17 @@ static bool read_identity(struct shell *shell, const char *text, struct zk_acl *
 }
 
 /* Return whether the ACL had the old identity. */
-static bool write_replaced(const struct replacement *replacement, const struct zk_acls *acls,
+static bool write_replaced(const struct change *change, const struct zk_acls *acls,
 			   struct buf *encoded)
 {
 	bool is_found = false;
 	struct zk_acl acl;
 
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (bytes_equal(acl.scheme, replacement->old.scheme) &&
-		    bytes_equal(acl.id, replacement->old.id)) {
-			acl.scheme = replacement->new.scheme;
-			acl.id = replacement->new.id;
+		if (bytes_equal(acl.scheme, change->old_id.scheme) &&
+		    bytes_equal(acl.id, change->old_id.id)) {
+			acl.scheme = change->new_id.scheme;
+			acl.id = change->new_id.id;
 			is_found = true;
 		}
 		zk_acl_write(encoded, &acl);
@@ -299,65 +379,45 @@ static bool may_hide(const struct zk_acls *acls, const struct zk_acl *identity)
 	return false;
 }
 
-static int32_t replace_identity(struct shell *shell, struct bytes whole,
-				const struct replacement *replacement, struct answer *answer)
+static void replace_identity(struct change *change, struct target *target,
+			     const struct zk_get_acl_response *old)
 {
-	struct zk_get_acl_response old;
-	struct zk_request request;
 	struct buf encoded;
 
-	if (get_newest_acl(shell, whole, answer) != ZK_OK)
-		return answer->code;
-	zk_get_acl_response_read(&answer->body, &old);
-	if (answer->body.error)
-		return answer->code = ZK_MARSHALLINGERROR;
-	if (may_hide(&old.acls, &replacement->old))
-		return answer->code = ZK_NOAUTH;
 	buf_init(&encoded, SIZE_MAX); /* the command and the reply bound it */
-	if (write_replaced(replacement, &old.acls, &encoded)) {
-		struct zk_acls acls = {old.acls.count, buf_bytes(&encoded)};
-		size_t narrowing = attrs_find_narrowing(&acls, old.stat.aversion);
+	if (may_hide(&old->acls, &change->old_id)) {
+		target->answer.code = ZK_NOAUTH;
+	} else if (write_replaced(change, &old->acls, &encoded)) {
+		struct zk_acls acls = {old->acls.count, buf_bytes(&encoded)};
+		size_t narrowing = attrs_find_narrowing(&acls, old->stat.aversion);
 
 		/* A wider chmod must still open a private file. */
 		if (narrowing)
-			attrs_renew_narrowing(&encoded, narrowing, (uint32_t)old.stat.aversion + 1);
-		zk_request_set_acl(&request, whole, &acls, old.stat.aversion);
-		zk_request_expect(&request, whole, old.stat.czxid);
-		answer_release(answer);
-		(void)session_ask(shell->session, &request, answer); /* the answer has the code */
+			attrs_renew_narrowing(&encoded, narrowing,
+					      (uint32_t)old->stat.aversion + 1);
+		send_acl(change, target, &acls, old->stat.aversion, old->stat.czxid);
 	}
 	buf_release(&encoded);
-	return answer->code;
 }
 
-static int replace_in_one_of_many(struct shell *shell, const char *path, void *data)
+static void report_unless_deleted(struct change *change, struct target *target)
 {
-	struct replacement *replacement = data;
-	char *whole = session_path(shell->session, path);
-	int tries_left = SET_TRIES_MAX;
-	struct answer answer;
-
-	while (replace_identity(shell, bytes_of_text(whole), replacement, &answer) ==
-		       ZK_BADVERSION &&
-	       --tries_left > 0)
-		answer_release(&answer);
-	if (answer.code != ZK_OK && answer.code != ZK_NONODE) {
-		replacement->has_failed = true;
-		(void)shell_fail_code(shell, &answer, path);
-	}
-	answer_release(&answer);
-	free(whole);
-	return SHELL_OK;
+	if (target->answer.code != ZK_NONODE)
+		report_failure(change, target);
 }
 
 int command_replace_id(struct shell *shell, const struct arguments *arguments)
 {
-	struct replacement replacement = {0};
+	struct change change = {.shell = shell,
+				.edit = replace_identity,
+				.report = report_unless_deleted,
+				.reads_first = true,
+				.version = VERSION_ANY};
 	int status;
 
-	if (!read_identity(shell, arguments->operands[1], &replacement.old) ||
-	    !read_identity(shell, arguments->operands[2], &replacement.new))
+	if (!read_identity(shell, arguments->operands[1], &change.old_id) ||
+	    !read_identity(shell, arguments->operands[2], &change.new_id))
 		return SHELL_FAILED;
-	status = walk(shell, arguments->operands[0], false, replace_in_one_of_many, &replacement);
-	return status == SHELL_OK && replacement.has_failed ? SHELL_FAILED : status;
+	status = walk(shell, arguments->operands[0], false, change_all, &change);
+	return change.has_failed ? SHELL_FAILED : status;
 }

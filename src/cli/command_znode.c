@@ -394,11 +394,12 @@ static int list(struct shell *shell, const char *path, bool watch, bool shows_st
 	return SHELL_OK;
 }
 
-static int print_path(struct shell *shell, const char *path, void *data)
+static void print_paths(struct shell *shell, const char *const paths[], size_t count, void *data)
 {
-	buf_printf(&shell->out, "%s\n", path);
-	shell_print(shell);
-	return SHELL_OK;
+	for (size_t i = 0; i < count; i++) {
+		buf_printf(&shell->out, "%s\n", paths[i]);
+		shell_print(shell);
+	}
 }
 
 int command_ls(struct shell *shell, const struct arguments *arguments)
@@ -414,7 +415,7 @@ int command_ls(struct shell *shell, const struct arguments *arguments)
 		return shell_fail(shell, "ls [-s] [-w] [-R] path");
 	watch = wants_watch(shell, arguments, "ls", "ls [-w] path");
 	if (arguments_have(arguments, "R"))
-		return walk(shell, arguments->operands[0], watch, print_path, NULL);
+		return walk(shell, arguments->operands[0], watch, print_paths, NULL);
 	return list(shell, arguments->operands[0], watch, arguments_have(arguments, "s"));
 }
 

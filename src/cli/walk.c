@@ -82,19 +82,16 @@ static char **read_children(const char *parent, struct jute_reader *body, size_t
 	return paths;
 }
 
-static int visit_children(struct shell *shell, struct place *place, struct stack *stack,
-			  walk_visit *visit, void *data)
+static void visit_children(struct shell *shell, struct place *place, struct stack *stack,
+			   walk_visit *visit, void *data)
 {
 	size_t count;
 	char **paths = read_children(place->path, &place->answer->body, &count);
-	int status = SHELL_OK;
 
-	for (size_t i = 0; i < count && status == SHELL_OK; i++)
-		status = visit(shell, paths[i], data);
+	visit(shell, (const char *const *)paths, count, data);
 	for (size_t i = count; i-- > 0;)
 		push(stack, paths[i]);
 	free(paths);
-	return status;
 }
 
 static int visit_next(struct shell *shell, struct stack *stack, walk_visit *visit, void *data)
@@ -105,7 +102,7 @@ static int visit_next(struct shell *shell, struct stack *stack, walk_visit *visi
 	ASSERT(place.answer);
 	switch (session_wait(shell->session, place.answer)) {
 	case ZK_OK:
-		status = visit_children(shell, &place, stack, visit, data);
+		visit_children(shell, &place, stack, visit, data);
 		break;
 	case ZK_NONODE:
 		break;
@@ -121,10 +118,10 @@ int walk(struct shell *shell, const char *path, bool watches, walk_visit *visit,
 	struct stack stack = {0};
 	int status = shell_require_znode(shell, path, watches, session_ask);
 
-	if (status == SHELL_OK)
-		status = visit(shell, path, data);
-	if (status == SHELL_OK)
-		push(&stack, mem_strdup(path));
+	if (status != SHELL_OK)
+		return status;
+	visit(shell, &path, 1, data);
+	push(&stack, mem_strdup(path));
 	while (status == SHELL_OK && stack.count > 0) {
 		ask_ahead(shell, &stack, watches);
 		status = visit_next(shell, &stack, visit, data);
