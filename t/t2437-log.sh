@@ -2,6 +2,7 @@
 test_description='zkcli log: limits, JSON, the end of an ephemeral, and modes'
 . "${srcdir:-$(dirname "$0")/..}/t/lib/test-lib.sh"
 . "$srcdir/t/lib/past.sh"
+. "$srcdir/t/lib/trips.sh"
 
 # sizes OPTION...: the size in each line of the log of /a.
 sizes () {
@@ -87,6 +88,53 @@ test_expect_success 'nested znodes cost a few lookups for each change, whatever 
 	test_equal 900 "$(wc -l <out)" &&
 	echo "$(($(switches) - before)) switches" &&
 	test $(($(switches) - before)) -lt 9000
+EOT
+
+# counted TRIPS OPTION...: the log of /many takes at most so many round trips, and goes to the file out.
+counted () {
+	counted_max=$1
+	shift
+	at_most_trips "$counted_max" cli cli -server "$counter_addr" log -R "$@" /many >out
+}
+
+test_expect_success 'modes and patches do not take a round trip each' - <<\EOT
+	start_counter cli &&
+	{ lines "create /many" && seq -f "create /many/%.0f old" 70; } | cli multi &&
+	seq 70 | sed "s,.*,set /many/& twice\nset /many/& new&," | cli multi &&
+	seq -f "setAcl /many/%.0f world:anyone:ra,digest:zkfs=1;mode=0644:0:" 70 | cli &&
+	counted 12 && test_equal 70 "$(grep -c "(mode default -> 0644)" out)" &&
+	counted 15 -p && grep "^+new" out >actual && seq -f +new%.0f 70 -1 1 | test_cmp - actual
+EOT
+
+test_expect_success '-n asks for nothing that it does not print' '
+	counted 12 -p -n 1 && first=$requests &&
+	counted 12 -p -n 3 && test_equal $((first + 4)) "$requests"
+'
+
+test_expect_success '--since and a lost connection leave the patches as they are' - <<\EOT
+	cli log -R -p /many >all &&
+	cli log -R -p --since "$(awk '/^0x/ && ++n == 6 { print $1 }' all)" /many >out &&
+	test_equal 5 "$(grep -c ^0x out)" && head -n "$(wc -l <out)" all | test_cmp - out &&
+	with_lib "$PYTHON" - "$builddir/zkcli" "$server_port" >out <<-\END &&
+	import itertools, proxy, subprocess, sys
+	listener = proxy.listen()
+	proxy.spawn(proxy.serve, listener, int(sys.argv[2]), proxy.chunks,
+	            lambda server: itertools.islice(proxy.frames(server), 301))
+	subprocess.check_call([sys.argv[1], "-q", "-server", "%s:%d" % listener.getsockname(),
+	                       "log", "-R", "-p", "/many"])
+	END
+	grep -v -e ^WATCHER -e ^Watched -e '^$' out | test_cmp all -
+EOT
+
+test_expect_success 'large values have their patches, and are read one change at a time' - <<\EOT
+	for number in $(seq 20)
+	do
+		{ seq 20000 && echo "last$number"; } | cli set -i /many || return 1
+	done &&
+	cli set /many small && counted 60 -p -n 21 && test "$trips" -gt 20 &&
+	grep "^[-+]last" out >actual &&
+	seq 20 -1 1 | awk '{ print "-last" $1 } NR > 1 { print "+last" $1 + 1 } END { print "+last1" }' |
+		test_cmp - actual
 EOT
 
 test_expect_success '--since fails if history does not reach that far, and lists the rest' '

@@ -14,16 +14,30 @@
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
 
-enum { MODE_TEXT_SIZE = sizeof("default") };
+enum {
+	MODE_TEXT_SIZE = sizeof("default"),
+	AHEAD_COUNT_MAX = 64,      /* comparisons that are in flight together */
+	AHEAD_SIZE_MAX = 64 << 10, /* a larger value is read only when its change is printed */
+};
+
+/* The znode of a change, before and after the whole transaction. */
+struct comparison {
+	struct session *session;
+	struct zk_past_question questions[2];
+	struct past_answer sides[2];
+};
 
 struct listing {
 	struct shell *shell;
+	const struct past_log *log;
 	bool has_patches;
 	bool is_json;
 	int64_t count;
 	int64_t count_max;
 	zxid_t previous_zxid;
 	struct buf previous_path;
+	struct comparison *ahead; /* of the next changes of the page that need one */
+	size_t asked_count, taken_count;
 
 	/* Of the change that is being printed. */
 	char modes[2][MODE_TEXT_SIZE]; /* before and after; equal unless it is a chmod */
@@ -79,36 +93,92 @@ static bool is_chmod(const struct listing *listing)
 	return strcmp(listing->modes[0], listing->modes[1]) != 0;
 }
 
-/* The znode before and after the whole transaction. */
+/* A transaction that changes a znode several times in a row gets one comparison. */
+static bool needs_comparison(const struct listing *listing, const struct zk_past_change *change,
+			     zxid_t previous_zxid, struct bytes previous_path)
+{
+	return (listing->has_patches || change->opcode == ZK_OP_SET_ACL) &&
+	       (change->zxid != previous_zxid || !bytes_equal(change->path, previous_path));
+}
+
+static void begin_comparison(struct listing *listing, const struct zk_past_change *change,
+			     int32_t size_max)
+{
+	struct comparison *comparison = &listing->ahead[listing->asked_count++];
+
+	comparison->session = listing->shell->session;
+	for (int i = 0; i < 2; i++) {
+		comparison->questions[i] = (struct zk_past_question){
+			.kind = ZK_PAST_ZNODE,
+			.when = {ZK_WHEN_ZXID, change->zxid - 1 + i},
+			.path = change->path,
+			.parts = change->opcode == ZK_OP_SET_ACL ? ZK_PAST_ACL : ZK_PAST_DATA,
+			.size_max = size_max,
+		};
+		past_begin(listing->shell, &comparison->questions[i], &comparison->sides[i]);
+	}
+}
+
+static void end_comparison(struct listing *listing)
+{
+	struct comparison *comparison = &listing->ahead[listing->taken_count++];
+
+	for (int i = 0; i < 2; i++) {
+		session_abandon(comparison->session, &comparison->sides[i].wire);
+		answer_release(&comparison->sides[i].wire);
+	}
+}
+
+/* Begin the comparisons of the visited change and of the next ones, as far as -n goes. */
+static void ask_ahead(struct listing *listing, struct zk_past_change change)
+{
+	size_t at = listing->log->next_at;
+	struct zk_past_change next;
+
+	listing->asked_count = listing->taken_count = 0;
+	begin_comparison(listing, &change, 0);
+	for (int64_t count = listing->count + 1;
+	     count < listing->count_max && listing->asked_count < AHEAD_COUNT_MAX &&
+	     zk_past_changes_next(&listing->log->page, &at, &next);
+	     count++, change = next)
+		if (needs_comparison(listing, &next, change.zxid, change.path))
+			begin_comparison(listing, &next, AHEAD_SIZE_MAX);
+}
+
+static enum zk_past_status wait_for_side(struct shell *shell, struct zk_past_question *question,
+					 struct past_answer *side)
+{
+	if (past_wait_any(shell, question, side) != ZK_PAST_OK || question->parts != ZK_PAST_DATA ||
+	    question->size_max == 0 || side->past.znode.stat.data_length <= question->size_max)
+		return side->past.status;
+	question->size_max = 0;
+	answer_release(&side->wire);
+	past_begin(shell, question, side);
+	return past_wait_any(shell, question, side);
+}
+
 static int compare(struct listing *listing, const struct zk_past_change *change)
 {
 	struct shell *shell = listing->shell;
-	struct zk_past_question question = {
-		.kind = ZK_PAST_ZNODE,
-		.path = change->path,
-		.parts = change->opcode == ZK_OP_SET_ACL ? ZK_PAST_ACL : ZK_PAST_DATA,
-	};
-	struct past_answer sides[2];
+	struct zk_past_question *questions;
+	struct past_answer *sides;
 	int status = SHELL_OK;
 
-	for (int i = 0; i < 2; i++) {
-		question.when = (struct zk_when){ZK_WHEN_ZXID, change->zxid - 1 + i};
-		past_begin(shell, &question, &sides[i]);
-	}
-	for (int i = 0; i < 2; i++) {
-		question.when.value = change->zxid - 1 + i;
-		if (past_wait_any(shell, &question, &sides[i]) == ZK_PAST_FAILED &&
+	if (listing->taken_count == listing->asked_count)
+		ask_ahead(listing, *change);
+	questions = listing->ahead[listing->taken_count].questions;
+	sides = listing->ahead[listing->taken_count].sides;
+	for (int i = 0; i < 2; i++)
+		if (wait_for_side(shell, &questions[i], &sides[i]) == ZK_PAST_FAILED &&
 		    status == SHELL_OK)
 			status = past_fail(shell, &sides[i], NULL);
-	}
 	if (status == SHELL_OK && listing->has_patches)
-		write_difference(&listing->patch, sides, question.parts);
-	if (question.parts == ZK_PAST_ACL && sides[0].past.status == ZK_PAST_OK &&
+		write_difference(&listing->patch, sides, questions->parts);
+	if (questions->parts == ZK_PAST_ACL && sides[0].past.status == ZK_PAST_OK &&
 	    sides[1].past.status == ZK_PAST_OK)
 		for (int i = 0; i < 2; i++)
 			format_mode(&sides[i], listing->modes[i]);
-	for (int i = 0; i < 2; i++)
-		answer_release(&sides[i].wire);
+	end_comparison(listing);
 	return status;
 }
 
@@ -202,13 +272,12 @@ static void write_object(const struct listing *listing, const struct zk_past_cha
 static int print_change(const struct zk_past_change *change, void *data)
 {
 	struct listing *listing = data;
-	bool is_compared = change->zxid == listing->previous_zxid &&
-			   bytes_equal(change->path, buf_bytes(&listing->previous_path));
 	int status = SHELL_OK;
 
 	buf_reset(&listing->patch);
 	listing->modes[0][0] = listing->modes[1][0] = '\0';
-	if (!is_compared && (listing->has_patches || change->opcode == ZK_OP_SET_ACL))
+	if (needs_comparison(listing, change, listing->previous_zxid,
+			     buf_bytes(&listing->previous_path)))
 		status = compare(listing, change);
 	if (listing->is_json)
 		write_object(listing, change);
@@ -261,7 +330,10 @@ int command_log(struct shell *shell, const struct arguments *arguments)
 	struct past_log log = {.path = bytes_of_text(whole),
 			       .is_recursive = arguments_have(arguments, "R"),
 			       .is_verbose = true};
+	struct comparison ahead[AHEAD_COUNT_MAX];
 	struct listing listing = {.shell = shell,
+				  .log = &log,
+				  .ahead = ahead,
 				  .has_patches = arguments_have(arguments, "p") ||
 						 bytes_equal_text(log.path, ZK_GRANTS_PATH),
 				  .is_json = arguments_have(arguments, "-json"),
@@ -280,6 +352,8 @@ int command_log(struct shell *shell, const struct arguments *arguments)
 		status = past_resolve_limit(shell, since, &log.first_zxid, &log.first_ms);
 	if (status == SHELL_OK)
 		status = past_log_walk(shell, &log, print_change, &listing);
+	while (listing.taken_count < listing.asked_count)
+		end_comparison(&listing);
 	if (status == SHELL_OK)
 		status = judge(&listing, &log);
 	buf_release(&listing.previous_path);

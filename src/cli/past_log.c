@@ -59,11 +59,13 @@ static int take_end(struct walker *walker, const struct past_answer *answer)
 static int take_page(struct walker *walker, const struct past_answer *answer)
 {
 	const struct zk_past_log *page = &answer->past.log;
+	struct past_log *log = walker->log;
 	struct zk_past_change change;
 
-	walker->log->has_hidden |= page->has_hidden;
-	for (size_t at = 0; zk_past_changes_next(&page->changes, &at, &change);) {
-		int status = is_too_old(walker->log, change.zxid, change.time_ms)
+	log->has_hidden |= page->has_hidden;
+	log->page = page->changes;
+	for (log->next_at = 0; zk_past_changes_next(&log->page, &log->next_at, &change);) {
+		int status = is_too_old(log, change.zxid, change.time_ms)
 				     ? PAST_LOG_STOP
 				     : walker->visit(&change, walker->data);
 
@@ -75,11 +77,11 @@ static int take_page(struct walker *walker, const struct past_answer *answer)
 		return take_end(walker, answer);
 	if (page->changes.count > 0) {
 		walker->empty_page_count = 0;
-	} else if (++walker->empty_page_count == walker->log->empty_page_count_max) {
-		walker->log->has_missed = true;
+	} else if (++walker->empty_page_count == log->empty_page_count_max) {
+		log->has_missed = true;
 		return PAST_LOG_STOP;
 	}
-	return page->next.zxid < walker->log->first_zxid ? PAST_LOG_STOP : SHELL_OK;
+	return page->next.zxid < log->first_zxid ? PAST_LOG_STOP : SHELL_OK;
 }
 
 /* Another member may have what this one can't read. Only the shell's own session must work. */

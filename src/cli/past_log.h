@@ -14,6 +14,10 @@ struct past_log {
 	/* The walk ends after so many pages in a row without a change, or never for 0. */
 	size_t empty_page_count_max;
 
+	/* During a visit: the page, and the place of its next change, for zk_past_changes_next. */
+	struct jute_strings page;
+	size_t next_at;
+
 	/*
 	 * The result: some changes within the limits could not be read. Without a lower limit, the
 	 * time before the oldest history does not count.
