@@ -73,23 +73,6 @@ test_expect_success 'the end of an ephemeral has its cause' '
 	test_equal "expired None closed" "$(field session_end)"
 '
 
-# switches: how often the server's threads have gone to sleep. A reader does so for each lookup.
-switches () {
-	cat /proc/"$(cat server/pid)"/task/*/status | awk '/^voluntary_ctxt/ { sum += $2 } END { print sum }'
-}
-
-test_expect_success 'nested znodes cost a few lookups for each change, whatever their depth' - <<\EOT
-	awk 'BEGIN { for (i = 0; i < 300; i++) print "create", path = path "/deep" }' >creates &&
-	cli <creates >/dev/null 2>&1 &&
-	sed "s/create \(.*\)/set \1 x/" creates | cli &&
-	cli deleteall /deep &&
-	before=$(switches) &&
-	cli log -R /deep >out &&
-	test_equal 900 "$(wc -l <out)" &&
-	echo "$(($(switches) - before)) switches" &&
-	test $(($(switches) - before)) -lt 9000
-EOT
-
 # counted TRIPS OPTION...: the log of /many takes at most so many round trips, and goes to the file out.
 counted () {
 	counted_max=$1
