@@ -122,6 +122,12 @@ test_expect_success 'with a login, private files take as few' - <<\EOT
 	takes $((3 * create)) : '(umask 077 && echo 1 >a && echo 2 >b && mkdir c)'
 EOT
 
+test_expect_success 'with a login, what cp -a has written stays cached, and costs one after a chmod' - <<\EOT
+	stats='for i in 1 2 3 4 5 6 7 8 9; do stat sample/sub/$i sample/sub/$i; done' &&
+	takes 0 'cp -a "$TEST_WORK/sample" . && stat sample/sub' "$stats" &&
+	takes 9 'cp -r "$TEST_WORK/sample" . && chmod 700 sample && stat sample/sub' "$stats"
+EOT
+
 test_expect_success 'watch=nodes: missing names, creates and grep -r take as few' - <<\EOT
 	remount timeout=60,watch=nodes &&
 	takes 0 'touch a && ls' 'test ! -e b' &&

@@ -34,6 +34,8 @@ struct visit {
 	char *path;
 	uint64_t id;
 	int tries;
+	struct zk_acls acls; /* of the last setACL */
+	struct buf memory;
 };
 
 static int read_acl(struct visit *visit);
@@ -50,12 +52,14 @@ static struct visit *visit_new(struct walk *walk, char *path)
 
 	*visit = (struct visit){.walk = walk, .path = path};
 	list_init(&visit->link);
+	buf_init(&visit->memory, SIZE_MAX); /* a reply bounds it */
 	return visit;
 }
 
 static void visit_free(struct visit *visit)
 {
 	list_remove(&visit->link);
+	buf_release(&visit->memory);
 	free(visit->path);
 	free(visit);
 }
@@ -180,6 +184,23 @@ static void descend(struct visit *visit, const struct zk_stat *stat)
 	end_if_failed(visit, submit(visit, &request, on_children));
 }
 
+/*
+ * `cp -a` ends with a walk through all that it has written, which should stay cached. The ACL has
+ * to be read again if it is not public, or if the one that it replaces was not the cached one.
+ */
+static void update_cache(const struct visit *visit, const struct zk_reply *reply)
+{
+	struct cache *cache = fs_cache(visit->walk->fs);
+	const struct znode *znode = znode_peek(cache, path_of(visit));
+	struct zk_stat stat;
+
+	if (znode && reply_stat(reply, &stat) && protect_is_public(&visit->acls) &&
+	    znode->acl.czxid == stat.czxid && znode->acl.aversion + 1LL == stat.aversion)
+		znode_acl_set(cache, path_of(visit), &visit->acls, &stat);
+	else
+		znode_doubt(cache, path_of(visit));
+}
+
 static void on_set(const struct zk_reply *reply, void *data)
 {
 	struct visit *visit = data;
@@ -188,7 +209,7 @@ static void on_set(const struct zk_reply *reply, void *data)
 
 	if (is_late(visit, reply))
 		return;
-	znode_forget(fs_cache(visit->walk->fs), path_of(visit), ZNODE_ACL);
+	update_cache(visit, reply);
 	if ((reply->outcome == ZK_OUTCOME_NOT_SENT || reply->outcome == ZK_OUTCOME_UNKNOWN ||
 	     reply->code == ZK_BADVERSION) &&
 	    ++visit->tries < TRIES_MAX) {
@@ -209,24 +230,18 @@ static bool set_acl(struct visit *visit, const struct zk_get_acl_response *now, 
 {
 	const struct fs *fs = visit->walk->fs;
 	struct zk_request request;
-	struct zk_acls acls;
-	struct buf memory;
-	bool differs;
 
-	buf_init(&memory, SIZE_MAX); /* the reply bounds it */
-	acls = privacy_apply(&fs->identity, identity_entry(&fs->identity), &now->acls, attrs,
-			     visit->walk->narrows, (int32_t)((uint32_t)now->stat.aversion + 1),
-			     &memory);
-	differs = !protect_is_same(&acls, &now->acls);
-	if (differs) {
-		zk_request_set_acl(&request, path_of(visit), &acls, now->stat.aversion);
-		author_sign(&visit->walk->fs->authors, &visit->walk->author, &request);
-		zk_request_expect(&request, path_of(visit), now->stat.czxid);
-		request.connection_bound = true;
-		end_if_failed(visit, submit(visit, &request, on_set));
-	}
-	buf_release(&memory);
-	return differs;
+	visit->acls = privacy_apply(&fs->identity, identity_entry(&fs->identity), &now->acls, attrs,
+				    visit->walk->narrows,
+				    (int32_t)((uint32_t)now->stat.aversion + 1), &visit->memory);
+	if (protect_is_same(&visit->acls, &now->acls))
+		return false;
+	zk_request_set_acl(&request, path_of(visit), &visit->acls, now->stat.aversion);
+	author_sign(&visit->walk->fs->authors, &visit->walk->author, &request);
+	zk_request_expect(&request, path_of(visit), now->stat.czxid);
+	request.connection_bound = true;
+	end_if_failed(visit, submit(visit, &request, on_set));
+	return true;
 }
 
 /* A session that sees masked digests lacks the admin permission, so its setACL is refused. */
