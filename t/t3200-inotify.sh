@@ -116,6 +116,21 @@ test_expect_success 'a file that becomes a directory: a DELETE and a CREATE' - <
 	unwatch
 EOT
 
+test_expect_success 'a new directory costs no inodes for its files until it can have a watcher' - <<\EOT
+	watch out -e create m2/w &&
+	zk create /w/new && raised out 'CREATE,ISDIR m2/w/new' &&
+	inodes=$(status_of m2 inodes) &&
+	echo 'for i in range(50): zk.create("/w/new/%d" % i, b"x")' | zk run &&
+	zk create /w/last && raised out 'CREATE,ISDIR m2/w/new' 'CREATE,ISDIR m2/w/last' &&
+	test "$(status_of m2 inodes)" -le $((inodes + 1)) &&
+	unwatch &&
+	watch out2 -e create -e delete m2/w/new m2/w/last &&
+	zk create /w/last/f x && raised out2 'CREATE m2/w/last/f' &&
+	zk delete /w/new/7 && raised out2 'CREATE m2/w/last/f' 'DELETE m2/w/new/7' &&
+	unwatch &&
+	rm -r m2/w/new m2/w/last
+EOT
+
 test_expect_success 'own changes: what the kernel raised, and nothing twice' - <<\EOT
 	own_changes_are_raised_once m2/w $events
 EOT

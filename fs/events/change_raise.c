@@ -17,9 +17,9 @@
 
 static struct node *live_dir(struct fs *fs, struct bytes path)
 {
-	struct node *node = node_of_path_live(fs->nodes, path);
+	struct node *node = node_of_path(fs->nodes, path);
 
-	return node && node_is_dir(node) ? node : NULL;
+	return node && node_may_have_watchers(node) ? node : NULL;
 }
 
 void change_retype(struct fs *fs, struct node *node)
@@ -82,7 +82,7 @@ void change_raise_created(struct fs *fs, struct bytes path)
 	if (change_is_forgotten_file(fs, zk_path_parent(path)))
 		change_retype_forgotten(fs, zk_path_parent(path));
 	parent = node_of_path(fs->nodes, zk_path_parent(path));
-	if (!parent || (node_is_dir(parent) && !node_is_live(parent)))
+	if (!parent || (node_is_dir(parent) && !node_may_have_watchers(parent)))
 		return;
 	inval_inode(fs, parent->nodeid);
 	if (node_is_dir(parent))

@@ -252,6 +252,9 @@ bool inject_takes_mknod(struct fs *fs, fuse_req_t fuse, struct node *dir, const 
 		command->node->attrs = command->attrs;
 	command->node->is_link = S_ISLNK(mode);
 	command->node->is_empty_dir |= command->is_empty_dir;
+	/* One-shot watches serve .zkfs/events too, and cover only what the kernel holds. */
+	if (S_ISDIR(mode) && !node_is_live(command->node) && !fs->cache->one_shot)
+		node_note_unvisited(command->node);
 	node_hold(command->node);
 	/* The kernel applies this answer to an inode that it has even after an invalidation. */
 	if (command->node->slot.lookup_count > 0)

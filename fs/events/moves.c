@@ -54,9 +54,9 @@ static void begin_run(struct run *run, struct bytes target, zxid_t zxid)
 static struct node *live_dir_of(struct fs *fs, struct bytes path)
 {
 	struct node *dir =
-		fs_is_root(fs, path) ? NULL : node_of_path_live(fs->nodes, zk_path_parent(path));
+		fs_is_root(fs, path) ? NULL : node_of_path(fs->nodes, zk_path_parent(path));
 
-	return dir && node_is_dir(dir) ? dir : NULL;
+	return dir && node_may_have_watchers(dir) ? dir : NULL;
 }
 
 static void take_move(struct fs *fs, const struct run *run, struct bytes source)

@@ -423,6 +423,12 @@ bool node_is_live(const struct node *node)
 	return node->slot.lookup_count > 0 || node->slot.child_count > 0 || node_is_root(node);
 }
 
+bool node_may_have_watchers(const struct node *node)
+{
+	return node_is_dir(node) && node_is_live(node) &&
+	       (!node->shown.is_unvisited || node->slot.child_count > 0);
+}
+
 /* Path and czxid together identify a znode: a multi creates many with one czxid. */
 uint64_t node_ino(enum node_kind kind, struct bytes path, zxid_t czxid)
 {

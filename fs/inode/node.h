@@ -108,6 +108,7 @@ struct node {
 		uid_t former_uid;    /* the owner before, in case the kernel has discarded them */
 		unsigned count;      /* of the replies with attributes */
 		bool is_being_set;   /* a SETATTR awaits its reply */
+		bool is_unvisited;   /* see node_may_have_watchers */
 	} shown;
 
 	/* The unanswered requests whose callers hold these locks of the kernel. */
@@ -311,5 +312,11 @@ uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t 
 
 /* Whether the kernel holds the node or one below it, so that an inotify watch can be there. */
 bool node_is_live(const struct node *node);
+/*
+ * Whether it is a live directory whose entries somebody may watch. One that the notifier has made
+ * is unvisited until another caller gets it. Until then the kernel may not cache its name, so no
+ * watch can be added without a lookup.
+ */
+bool node_may_have_watchers(const struct node *node);
 
 #endif

@@ -130,7 +130,7 @@ static bool may_have_become_dir(const struct cache *cache, const struct node *no
 double node_cache_timeout(const struct fs *fs, const struct node *node)
 {
 	if (!node->znode || !(node->znode->known & ZNODE_STAT) || node->events.stale_until ||
-	    may_have_become_dir(fs_cache(fs), node) ||
+	    node->shown.is_unvisited || may_have_become_dir(fs_cache(fs), node) ||
 	    (node->file && view_differs(node, &node->znode->stat)) ||
 	    retry_forbids_caching(&fs->requests.retries, node->nodeid, loop_now_ms(fs->loop)))
 		return 0;
@@ -140,6 +140,11 @@ double node_cache_timeout(const struct fs *fs, const struct node *node)
 void node_note_being_set(struct node *node)
 {
 	node->shown.is_being_set = true;
+}
+
+void node_note_unvisited(struct node *node)
+{
+	node->shown.is_unvisited = true;
 }
 
 double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat)
@@ -172,6 +177,7 @@ double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat
 void node_entry(struct fs *fs, struct node *node, const struct viewer *viewer,
 		struct fuse_entry_param *ret_entry)
 {
+	node->shown.is_unvisited &= viewer->is_notifier;
 	*ret_entry = (struct fuse_entry_param){.ino = node->nodeid};
 	node_stat(fs, node, viewer, &ret_entry->attr);
 	ret_entry->attr_timeout = node_note_shown(fs, node, &ret_entry->attr);

@@ -18,6 +18,8 @@ double node_cache_timeout(const struct fs *fs, const struct node *node);
 
 /* The next reply with its attributes is that to a change, so the kernel may not cache them. */
 void node_note_being_set(struct node *node);
+/* The notifier is about to get a directory that the kernel does not hold yet. */
+void node_note_unvisited(struct node *node);
 /* The kernel is about to get these attributes of the node. Returns how long it may cache them. */
 double node_note_shown(struct fs *fs, struct node *node, const struct stat *stat);
 
