@@ -174,6 +174,14 @@ test_expect_success STRACE 'a wait needs no subreaper' '
 	test_equal 1 "$(grep -c PR_SET_CHILD_SUBREAPER trace)"
 '
 
+test_expect_success STRACE 'a wait sets no watch for a path that exists, and does not sleep after an event' - <<\EOT
+	ASAN_OPTIONS=detect_leaks=0 strace -f -o trace -e trace=inotify_init1 zkrun wait m1/w &&
+	! grep inotify_init1 trace &&
+	{ ASAN_OPTIONS=detect_leaks=0 strace -f -o trace -e 'trace=/^p?poll$' zkrun wait m1/awaited & } &&
+	wait_for 20 'grep POLLPRI trace' && mkdir m2/awaited && wait $! &&
+	! grep -E 'poll[(]NULL, 0, ([1-9]|[{]tv_sec=0, tv_nsec=[1-9])' trace
+EOT
+
 test_expect_success STRACE 'lock refuses a mount that lacks the ioctl of 1.3.0, before it runs the command' '
 	test_fails_with "the mount is older than 1.3.0; restart it" env ASAN_OPTIONS=detect_leaks=0 \
 		strace -f -o trace -e trace=ioctl -e inject=ioctl:error=ENOTTY zkrun lock m1/old touch started &&

@@ -14,7 +14,7 @@ enum {
 	PAUSE_MIN_MS = 250,
 	PAUSE_MAX_MS = 4000,
 	PAUSE_PER_FILE_MS = 5,
-	/* One change raises several events, which this delay merges. */
+	/* One change raises several events, which this delay merges. It also limits the rounds. */
 	MERGE_MS = 10,
 	REMOVALS = IN_DELETE | IN_MOVED_FROM,
 	EVENTS = REMOVALS | IN_CREATE | IN_MOVED_TO | IN_MODIFY | IN_CLOSE_WRITE | IN_ATTRIB,
@@ -92,7 +92,7 @@ static bool take_events(struct changes *changes)
 	return matters;
 }
 
-void changes_await(struct changes *changes, msec_t limit_ms)
+void changes_await(struct changes *changes, bool merges, msec_t limit_ms)
 {
 	struct pollfd fds[] = {
 		{changes->inotify_fd, POLLIN, 0},
@@ -104,7 +104,8 @@ void changes_await(struct changes *changes, msec_t limit_ms)
 	msec_t end_ms = msec_min(msec_monotonic() + pause_ms, limit_ms);
 
 	while (msec_monotonic() < end_ms && message_poll(fds, 3, end_ms) && !fds[2].revents) {
-		message_poll(NULL, 0, msec_monotonic() + MERGE_MS);
+		message_poll(NULL, 0, (merges ? msec_monotonic() : changes->woken_ms) + MERGE_MS);
+		changes->woken_ms = msec_monotonic();
 		if (take_events(changes) || fds[1].revents) {
 			changes->pause_ms = PAUSE_MIN_MS;
 			return;

@@ -24,6 +24,7 @@ struct changes {
 	unsigned removal_count; /* how often one of the names was removed */
 	bool lacks_watches;     /* a limit of inotify was reached */
 	msec_t pause_ms;
+	msec_t woken_ms; /* by the last event */
 };
 
 /* Returns 0 or a negative errno. The descriptors last as long as the process. */
@@ -34,8 +35,11 @@ void changes_forget_names(struct changes *changes);
 /* Watch one name of a directory, or all if name is NULL. Call it before reading the directory. */
 void changes_watch(struct changes *changes, int dir_fd, const char *name);
 
-/* The sleep ends at limit_ms at the latest. */
-void changes_await(struct changes *changes, msec_t limit_ms);
+/*
+ * The sleep ends at limit_ms at the latest. If merges is set, it goes on briefly after an event, so
+ * that the other events of that change end the same sleep.
+ */
+void changes_await(struct changes *changes, bool merges, msec_t limit_ms);
 /* Sleep until end_ms. Returns true, and earlier, if anything was mounted or unmounted. */
 bool changes_await_mounts(struct changes *changes, msec_t end_ms);
 

@@ -11,8 +11,10 @@ enum { RETRY_MIN_MS = 10, RETRY_MAX_MS = 250, QUIET_MS = 1000 };
 
 int task_find(struct task *task, enum target_age age)
 {
-	/* A user has few inotify instances, and a lock needs none. */
-	struct changes *changes = task->options->verb == RUN_LOCK ? NULL : &task->changes;
+	/* A user has few inotify instances, and the kernel takes milliseconds to close one. */
+	bool may_sleep = task->options->verb == RUN_WAIT ? task->has_begun_wait
+							 : task->options->verb != RUN_LOCK;
+	struct changes *changes = may_sleep ? &task->changes : NULL;
 	int error;
 
 	target_release(&task->target);
@@ -161,7 +163,7 @@ static void await_change(struct task *task)
 		task_note(task, "available again");
 	task->failure.error = 0;
 	task->failure.is_reported = false;
-	changes_await(&task->changes, task->next_round_ms);
+	changes_await(&task->changes, task->options->verb != RUN_WAIT, task->next_round_ms);
 }
 
 /* ---- the thread ---- */

@@ -40,11 +40,11 @@ struct task {
 	} last_run;
 	struct fingerprint fingerprint;
 	struct pace pace;
-	bool has_reported_wait;
+	bool has_begun_wait; /* the first look of zkrun wait, which sets no watches, was in vain */
 };
 
 /* A round returns one of these, or a negative errno. */
-enum { TASK_AWAITS_CHANGE, TASK_DONE };
+enum { TASK_AWAITS_CHANGE, TASK_REPEATS, TASK_DONE };
 
 int task_lock(struct task *task);
 int task_register(struct task *task);

@@ -90,9 +90,10 @@ int task_wait(struct task *task)
 		return error;
 	if (is_awaited(task))
 		return task_exit(task, 0);
-	if (!task->has_reported_wait && task->options->wait_ms != 0)
-		task_report(task, "waiting until it %s",
-			    task->options->awaits_removal ? "is removed" : "exists");
-	task->has_reported_wait = true;
-	return task_conflict(task);
+	if (task->has_begun_wait || task->options->wait_ms == 0)
+		return task_conflict(task);
+	task_report(task, "waiting until it %s",
+		    task->options->awaits_removal ? "is removed" : "exists");
+	task->has_begun_wait = true;
+	return TASK_REPEATS;
 }
