@@ -127,7 +127,7 @@ test_expect_success 'setAcl -R and replaceId cope with a chmod, a delete and a l
 	        assert (cli.returncode, raced) == (0, acl("ip:127.0.0.1", "0400")), cli
 	    cli, raced = race(command, lambda: "cut")
 	    assert raced == acl("ip:127.0.0.1", "0624"), cli
-	    assert args[2] == "apache" or (cli.returncode, cli.stdout) == (0, ""), cli
+	    assert (cli.returncode, cli.stdout) == (0, ""), cli
 	END
 EOT
 

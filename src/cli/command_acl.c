@@ -218,6 +218,19 @@ static void check_same_znode(struct change *change, const struct target *target)
 			 target->path);
 }
 
+/*
+ * One lost connection must not fail a whole batch. A refusal of the second try may be due to the
+ * first, so the outcome then stays unknown.
+ */
+static void repeat_in_doubt(struct change *change, struct target *target)
+{
+	if (!target->answer.is_in_doubt || change->version != VERSION_ANY)
+		return;
+	try_change(change, target, 1);
+	if (target->answer.code == ZK_NOAUTH)
+		target->answer.code = ZK_CONNECTIONLOSS;
+}
+
 /* A znode that another client has changed meanwhile is tried again, alone. */
 static void finish_target(struct change *change, struct target *target)
 {
@@ -243,8 +256,11 @@ static void change_all(struct shell *shell, const char *const paths[], size_t co
 				.path = paths[first + i],
 				.whole = session_path(shell->session, paths[first + i])};
 		try_change(data, targets, batch_count);
-		for (size_t i = 0; i < batch_count; i++)
+		for (size_t i = 0; i < batch_count; i++) {
+			if (batch_count > 1)
+				repeat_in_doubt(data, &targets[i]);
 			finish_target(data, &targets[i]);
+		}
 	}
 }
 
