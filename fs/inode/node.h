@@ -314,8 +314,8 @@ uint64_t node_ino_of_znode(const struct znode *znode, struct bytes path, zxid_t 
 bool node_is_live(const struct node *node);
 /*
  * Whether it is a live directory whose entries somebody may watch. One that the notifier has made
- * is unvisited until another caller gets it. Until then the kernel may not cache its name, so no
- * watch can be added without a lookup.
+ * is unvisited until another caller gets it. Until then the kernel may not cache its name, so
+ * inotify_add_watch(2) needs a lookup. (A fanotify mark on the whole mount does not count.)
  */
 bool node_may_have_watchers(const struct node *node);
 
