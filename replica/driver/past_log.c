@@ -6,7 +6,6 @@
 
 #include "replica/driver/past_job.h"
 #include "replica/server/author.h"
-#include "src/base/number.h"
 #include "src/zk/caller.h"
 #include "src/zk/opcode.h"
 #include "src/zk/path.h"
@@ -107,7 +106,7 @@ static int may_name(struct listing *listing, const struct undo_log_change *chang
 	int result = !is_within(change->path, &listing->closed) ||
 		     bytes_size(change->path) == listing->closed.size;
 
-	for (size_t size = number_max(top_size, open_size + 1);
+	for (size_t size = open_size < top_size ? top_size : open_size + 1;
 	     result > 0 && size < bytes_size(change->path); size++)
 		if (size == top_size || path[size] == '/')
 			result = may_list(listing, bytes_of(path, size), change->place);
