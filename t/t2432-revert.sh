@@ -113,7 +113,11 @@ test_expect_success 'no moment of a revert has a mode that opens a value to anot
 	    for case in itertools.permutations(kinds, 2):
 	        zxids = []
 	        for side in 0, 1:
-	            zk.set_acls("/modes", acl(case[side]))
+	            if case[side]:
+	                zk.set_acls("/modes", acl(case[side]))
+	            else:
+	                subprocess.run([args[0], "-q", "-server", args[1], "setAcl", "-D", "/modes",
+	                                "world:anyone:cdrwa"], check=True)
 	            zxids.append(zk.set("/modes" + below, b"%d" % side).mzxid)
 	        subprocess.run([args[0], "-q", "-server", args[1], "revert", "/modes", hex(zxids[0])],
 	                       check=True, capture_output=True)

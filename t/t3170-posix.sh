@@ -210,10 +210,7 @@ EOT
 
 test_expect_success 'chmod stores a mode again that another client has just removed' - <<\EOT
 	echo secret >a/stripped && chmod 600 a/stripped && cat a/stripped &&
-	zk run <<-\EOF &&
-	from kazoo.security import OPEN_ACL_UNSAFE
-	zk.set_acls("/stripped", OPEN_ACL_UNSAFE)
-	EOF
+	"$builddir/zkcli" -q -server "$server_addr" setAcl -D /stripped world:anyone:cdrwa &&
 	chmod 600 a/stripped &&
 	both_show 600 %a stripped
 EOT

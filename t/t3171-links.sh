@@ -145,6 +145,23 @@ test_expect_success 'setAcl obeys -v, takes attributes that are given, and drops
 	as_admin 'getAcl /given' >acl && test_grep anyone acl && ! grep zkfs= acl
 EOT
 
+test "$TEST_SERVER" = apache ||
+test_expect_success 'the setACL of another client keeps links, modes, owners and times' - <<\EOT
+	make_sample a/foreign && chgrp -hR 5 a/foreign && describe a/foreign >expected &&
+	for version in any exact
+	do
+		zk run $version $(cd a && find foreign) <<-\EOF &&
+		from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+		acl = OPEN_ACL_UNSAFE + [make_acl("ip", "192.0.2.1", read=args[0] == "any", write=True)]
+		for path in args[1:]:
+		    zk.set_acls(path, acl, -1 if args[0] == "any" else zk.exists(path).aversion)
+		    assert zk.get_acls(path)[0][:2] == acl
+		EOF
+		mount_for_now $version && describe $version/foreign >actual && test_cmp expected actual ||
+		return 1
+	done
+EOT
+
 # The relay runs a change between zkcli's getACL and its first setACL or setACLIf.
 test_expect_success 'setAcl undoes no concurrent chmod, and notices a znode that was replaced' - <<\EOT
 	echo value >a/raced && echo value >a/recreated &&

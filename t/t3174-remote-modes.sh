@@ -9,8 +9,7 @@ test_skip_file_without FUSE,KAZOO,INOTIFYWAIT,ROOT
 set_attributes () {
 	zk run "$@" <<-\EOF
 	from kazoo.security import ACL, Id, OPEN_ACL_UNSAFE
-	entries = [ACL(0, Id("digest", f"zkfs=1;{fields}:0")) for fields in args[1:]]
-	zk.set_acls(args[0], OPEN_ACL_UNSAFE + entries)
+	zk.set_acls(args[0], OPEN_ACL_UNSAFE + [ACL(0, Id("digest", ";".join(["zkfs=1", *args[1:]]) + ":0"))])
 	EOF
 }
 

@@ -99,11 +99,12 @@ test_expect_success 'ACLs protect, and so does a mode that a setACL has removed'
 	sync b && cat b/in-tree $view/in-view &&
 	zk run <<-\END &&
 	from kazoo.security import OPEN_ACL_UNSAFE, make_acl
+	no_attributes = make_acl("digest", "zkfs=1:0")
 	zk.add_auth("digest", "bob:secret")
 	zk.create("/of-others", b"theirs", acl=[make_acl("ip", "192.0.2.1", all=True)])
 	zk.create("/of-bob", b"his", acl=[make_acl("auth", "", all=True)])
-	zk.set_acls("/in-tree", OPEN_ACL_UNSAFE)
-	zk.set_acls("/in-view", OPEN_ACL_UNSAFE)
+	zk.set_acls("/in-tree", [*OPEN_ACL_UNSAFE, no_attributes])
+	zk.set_acls("/in-view", [*OPEN_ACL_UNSAFE, no_attributes])
 	zk.set("/in-view", b"new secret")
 	END
 	denied cat $view/of-others &&

@@ -48,6 +48,18 @@ zk_features_t server_offered_features(const struct server *server)
 	return is_real(server, ZK_KEEPER_FLAGS_PATH) ? 0 : keeper_features(server);
 }
 
+static msec_t large_txn_ms(const struct server_config *config)
+{
+	return config->large_txn_ms ? config->large_txn_ms(config->ensemble_data) : 0;
+}
+
+/* Only zkfsd accepts large transactions. */
+bool keeper_all_offer(const struct server *server, zk_features_t features)
+{
+	return (server_offered_features(server) & features) == features &&
+	       large_txn_ms(&server->config) > 0;
+}
+
 bool keeper_allows(const struct server *server, int32_t opcode, struct bytes body)
 {
 	/* This is the usual case, which spares each multi one more decoding. */
@@ -156,8 +168,8 @@ struct prep_removal_limits keeper_removal_limits(void *data)
 {
 	const struct server *server = data;
 	const struct server_config *config = &server->config;
-	msec_t patience_ms = config->large_txn_ms ? config->large_txn_ms(config->ensemble_data) : 0;
-	size_t cost_max = (size_t)msec_min(patience_ms, PATIENCE_MS_MAX) * REMOVAL_COST_PER_MS;
+	size_t cost_max =
+		(size_t)msec_min(large_txn_ms(config), PATIENCE_MS_MAX) * REMOVAL_COST_PER_MS;
 
 	return (struct prep_removal_limits){
 		.cost_max = config->removal_size_max,

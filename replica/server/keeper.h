@@ -7,7 +7,9 @@
 
 /* Return the features that work. They are the same throughout a server's life. */
 zk_features_t keeper_features(const struct server *server);
-/* Return whether the request needs no others. */
+/* Return whether this leader offers them, and all members are known to be zkfsd. */
+bool keeper_all_offer(const struct server *server, zk_features_t features);
+/* Return whether the request needs only features that work. */
 bool keeper_allows(const struct server *server, int32_t opcode, struct bytes body);
 /* Return whether the request may be forwarded, whatever this server offers its own clients. */
 bool keeper_leader_knows(const struct server *server, int32_t opcode, struct bytes body);

@@ -135,6 +135,8 @@ bool proposal_make(struct server *server, struct prep_request *request)
 	size_t entry_count = proposer->prep.overlay.entries.count;
 
 	place(server, request);
+	request->all_offer_set_acl_if = request->opcode == ZK_OP_SET_ACL &&
+					keeper_all_offer(server, ZK_FEATURE(SET_ACL_IF));
 	if (prep_request(&proposer->prep, request, &proposer->txn))
 		return false;
 	if (proposer->prep.limit != PREP_LIMIT_NONE)

@@ -148,8 +148,9 @@ struct prep_request {
 	int32_t opcode;
 	struct bytes body; /* behind the request's header */
 	struct auth_ids ids;
-	zxid_t zxid;    /* that the transaction is to have */
-	msec_t time_ms; /* wall clock */
+	zxid_t zxid;               /* that the transaction is to have */
+	msec_t time_ms;            /* wall clock */
+	bool all_offer_set_acl_if; /* of a setACL: whichever server its client uses */
 };
 
 /*

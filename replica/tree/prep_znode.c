@@ -394,6 +394,29 @@ enum zk_code prep_set_data(struct prep *prep, const struct prep_request *request
 	return ZK_OK;
 }
 
+/*
+ * Other clients don't know that a mount keeps a znode's type, mode and owner in its ACL. Our own
+ * remove them with a setACLIf, or with a version where a server does not offer that.
+ */
+static enum zk_code keep_attrs(struct prep *prep, const struct prep_request *request,
+			       const struct request *operation, const struct acl_list *old,
+			       struct zk_acls *acls)
+{
+	const struct zk_acls old_acls = acl_list_acls(old);
+	struct zk_acl entry;
+
+	if (operation->has_expected ||
+	    (operation->set_acl.version != -1 && !request->all_offer_set_acl_if) ||
+	    zk_acls_find_attrs(acls, &entry) || !zk_acls_find_attrs(&old_acls, &entry))
+		return ZK_OK;
+	zk_acl_write(&prep->acls, &entry);
+	if (prep->acls.error)
+		return prep_refuse_at(prep, PREP_LIMIT_TXN_SIZE, operation->set_acl.path,
+				      ZK_INVALIDACL);
+	*acls = (struct zk_acls){acls->count + 1, buf_bytes(&prep->acls)};
+	return ZK_OK;
+}
+
 enum zk_code prep_set_acl(struct prep *prep, const struct prep_request *request,
 			  const struct request *operation, struct txn_record *ret_record)
 {
@@ -416,6 +439,8 @@ enum zk_code prep_set_acl(struct prep *prep, const struct prep_request *request,
 	if (operation->has_expected && !has_stat(prep, &znode, &operation->expected))
 		return ZK_BADVERSION;
 	code = next_version(znode.stat.aversion, set->version, &aversion);
+	if (code == ZK_OK)
+		code = keep_attrs(prep, request, operation, znode.acls, &acls);
 	if (code != ZK_OK)
 		return code;
 	ret_record->type = ZK_OP_SET_ACL;

@@ -134,7 +134,8 @@ struct change {
 	int32_t version;
 	bool has_failed;
 
-	struct zk_acls acls;          /* of setAcl */
+	struct zk_acls acls; /* of setAcl */
+	bool drops_attrs;
 	struct zk_acl old_id, new_id; /* of replaceId, without permissions */
 };
 
@@ -281,7 +282,9 @@ static void set_acl(struct change *change, struct target *target,
 	/* The server reports a wrong -v, because its other errors take precedence. */
 	is_expected = change->version == VERSION_ANY || change->version == old->stat.aversion;
 	buf_init(&memory, SIZE_MAX); /* the command and the reply bound it */
-	acls = attrs_join_text(&change->acls, attrs_text_of(&old->acls), &memory);
+	acls = attrs_join_text(&change->acls,
+			       change->drops_attrs ? BYTES_NULL : attrs_text_of(&old->acls),
+			       &memory);
 	send_acl(change, target, &acls, is_expected ? old->stat.aversion : VERSION_IMPOSSIBLE,
 		 old->stat.czxid);
 	buf_release(&memory);
@@ -333,8 +336,8 @@ int command_set_acl(struct shell *shell, const struct arguments *arguments)
 
 	buf_init(&encoded, SIZE_MAX);
 	command_acls(shell, arguments->operands[1], &encoded, &change.acls);
-	change.reads_first =
-		!arguments_have(arguments, "D") && bytes_is_null(attrs_text_of(&change.acls));
+	change.drops_attrs = arguments_have(arguments, "D");
+	change.reads_first = bytes_is_null(attrs_text_of(&change.acls));
 	if (!command_version_option(shell, arguments_value(arguments, "v"), &change.version))
 		status = SHELL_FAILED;
 	else if (change.acls.count == 0)

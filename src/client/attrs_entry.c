@@ -189,8 +189,6 @@ bool attrs_are_private(const struct attrs *attrs)
 
 /* ---- the entry in an ACL ---- */
 
-static const char version_key[] = "zkfs=";
-
 static struct bytes user_of(struct bytes id)
 {
 	const char *colon = memchr(id.data, ':', bytes_size(id));
@@ -198,23 +196,11 @@ static struct bytes user_of(struct bytes id)
 	return colon ? bytes_of(id.data, (size_t)(colon - (const char *)id.data)) : id;
 }
 
-bool attrs_is_entry(const struct zk_acl *acl)
-{
-	size_t size = sizeof(version_key) - 1;
-
-	return acl->perms == 0 && bytes_equal_text(acl->scheme, "digest") &&
-	       bytes_size(acl->id) >= size && memcmp(acl->id.data, version_key, size) == 0;
-}
-
 struct bytes attrs_text_of(const struct zk_acls *acls)
 {
 	struct zk_acl acl;
 
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (attrs_is_entry(&acl))
-			return user_of(acl.id);
-	}
-	return BYTES_NULL;
+	return zk_acls_find_attrs(acls, &acl) ? user_of(acl.id) : BYTES_NULL;
 }
 
 bool attrs_read(const struct zk_acls *acls, int32_t aversion, struct attrs *ret_attrs)
@@ -264,7 +250,7 @@ struct zk_acls attrs_join_text(const struct zk_acls *acls, struct bytes text, st
 
 	buf_reset(memory);
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		if (attrs_is_entry(&acl))
+		if (zk_acl_holds_attrs(&acl))
 			continue;
 		zk_acl_write(memory, &acl);
 		count++;

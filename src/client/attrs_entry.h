@@ -19,6 +19,8 @@
  * the first is optional, and unknown fields are skipped. A change that older mounts must not
  * ignore needs another number in the first field.
  *
+ * zkfsd keeps the entry when a client that does not know it sets an ACL (prep_set_acl).
+ *
  * A setData does not change the ACL, so a stored mtime comes with a stamp: a hash of the state of
  * the znode that it belongs to. After any client's write the stamp no longer matches, and the
  * znode's own mtime is shown.
@@ -82,7 +84,6 @@ struct bytes attrs_format(const struct attrs *attrs, char ret_text[ATTRS_TEXT_SI
 
 /* ---- the entry in an ACL ---- */
 
-bool attrs_is_entry(const struct zk_acl *acl);
 /* The text of the first entry, or null. It is complete even if getACL has masked digests. */
 struct bytes attrs_text_of(const struct zk_acls *acls);
 /* All that a znode's ACL tells. A malformed entry counts as none, and the result is false. */

@@ -37,7 +37,7 @@ struct zk_acls privacy_base(const struct zk_acls *acls, const struct attrs *attr
 		add(&base, &(struct zk_acl){narrowing->world_perms, bytes_of_text("world"),
 					    bytes_of_text("anyone")});
 	for (size_t at = 0; zk_acls_next(acls, &at, &acl); skips = false)
-		if (!skips && !attrs_is_entry(&acl))
+		if (!skips && !zk_acl_holds_attrs(&acl))
 			add(&base, &acl);
 	*memory = base.memory;
 	return acls_of(&base);

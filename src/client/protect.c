@@ -4,7 +4,7 @@
 
 bool protect_entry_is_masked(const struct zk_acl *acl)
 {
-	return bytes_equal_text(acl->scheme, "digest") && !attrs_is_entry(acl) &&
+	return bytes_equal_text(acl->scheme, "digest") && !zk_acl_holds_attrs(acl) &&
 	       bytes_ends_with(acl->id, bytes_of_text(":x"));
 }
 
@@ -77,7 +77,7 @@ bool protect_allows_copy(const struct zk_acls *source, const struct zk_acls *cop
 static bool next_permission(const struct zk_acls *acls, size_t *at, struct zk_acl *ret_acl)
 {
 	while (zk_acls_next(acls, at, ret_acl))
-		if (!attrs_is_entry(ret_acl))
+		if (!zk_acl_holds_attrs(ret_acl))
 			return true;
 	return false;
 }

@@ -87,6 +87,20 @@ bool zk_acls_are_public(const struct zk_acls *acls)
 	return false;
 }
 
+bool zk_acl_holds_attrs(const struct zk_acl *acl)
+{
+	return acl->perms == 0 && bytes_equal_text(acl->scheme, "digest") &&
+	       bytes_begins_with(acl->id, bytes_of_text("zkfs="));
+}
+
+bool zk_acls_find_attrs(const struct zk_acls *acls, struct zk_acl *ret_acl)
+{
+	for (size_t at = 0; zk_acls_next(acls, &at, ret_acl);)
+		if (zk_acl_holds_attrs(ret_acl))
+			return true;
+	return false;
+}
+
 struct zk_acls zk_acls_read_only(void)
 {
 	static const char encoded[] = WORLD_ANYONE("\001");

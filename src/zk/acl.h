@@ -47,6 +47,11 @@ bool zk_acls_are_open(const struct zk_acls *acls);
 /* Return whether world:anyone may read. */
 bool zk_acls_are_public(const struct zk_acls *acls);
 
+/* A mount stores attributes in an entry that permits nothing (src/client/attrs_entry.h). */
+bool zk_acl_holds_attrs(const struct zk_acl *acl);
+/* Find the first such entry. */
+bool zk_acls_find_attrs(const struct zk_acls *acls, struct zk_acl *ret_acl);
+
 /*
  * zkCli's text form: "scheme:id:perms[,scheme:id:perms...]"; the id may hold
  * colons (digest) and commas (x509), the perms are letters of "cdrwa" after the

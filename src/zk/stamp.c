@@ -56,16 +56,12 @@ size_t zk_stamp_find(const struct zk_acls *acls)
 {
 	static const char key[] = ";stamp=";
 	struct zk_acl acl;
+	const char *found;
 
-	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
-		const char *found;
-
-		if (acl.perms != 0 || !bytes_equal_text(acl.scheme, "digest") ||
-		    !bytes_begins_with(acl.id, bytes_of_text("zkfs=1;")) ||
-		    bytes_size(acl.id) < ZK_STAMP_DIGITS)
-			continue;
-		found = memmem(acl.id.data, bytes_size(acl.id) - ZK_STAMP_DIGITS, key, strlen(key));
-		return found ? (size_t)(found - (const char *)acls->encoded.data) + strlen(key) : 0;
-	}
-	return 0;
+	if (!zk_acls_find_attrs(acls, &acl) ||
+	    !bytes_begins_with(acl.id, bytes_of_text("zkfs=1;")) ||
+	    bytes_size(acl.id) < ZK_STAMP_DIGITS)
+		return 0;
+	found = memmem(acl.id.data, bytes_size(acl.id) - ZK_STAMP_DIGITS, key, strlen(key));
+	return found ? (size_t)(found - (const char *)acls->encoded.data) + strlen(key) : 0;
 }
