@@ -51,7 +51,7 @@ EOT
 
 # These three programs take six seconds each, so they run beside the other points.
 test_expect_success 'an edit begins during which the server pauses for six seconds' - <<\EOT
-	new_file /slow auth::cdrwa && new_file /tardy auth::cdrwa &&
+	new_file /slow auth::r,world:anyone:cdrwa && new_file /tardy auth::r,world:anyone:cdrwa &&
 	start_proxy slow && mount_zkfs paused "authfile=$PWD/login,hard" "$(cat slow/addr)" &&
 	cat >slow.py <<-EOF &&
 	import signal, threading
@@ -87,6 +87,9 @@ test_expect_success 'edits begin that pause for six seconds' - <<\EOT
 	done &&
 	echo old | tee late/.ephemeral/brief late/usual && new_file /guarded auth::cdrwa &&
 	new_file /readable auth::cdrwa,world:anyone:r && echo old | tee late/spare late/extra late/third &&
+	new_file /renewed auth::cdrwa &&
+	mkdir late/crew && cli setAcl /crew auth::cdrwa,ip:192.0.2.1:r,ip:192.0.2.2:r &&
+	new_file /crew/f auth::cdrwa,ip:192.0.2.1:r &&
 	sync late && cat >late.py <<-\EOF &&
 	import contextlib, os, time
 	os.chdir("late")
@@ -97,10 +100,13 @@ test_expect_success 'edits begin that pause for six seconds' - <<\EOT
 	with contextlib.suppress(OSError), open("retried", "w") as file:
 	    file.write("too large" * 200000)
 	assert not zk.exists("/retried")
-	late = ["removed", "brief", "usual", "guarded", "readable"]
-	for name in "swapped", *late:
+	late = ["removed", "brief", "usual", "guarded", "readable", "crew/f"]
+	for name in "swapped", "renewed", *late:
 	    os.unlink(name)
 	time.sleep(6)
+	zk.add_auth("digest", "owner:word")
+	zk.set_acls("/crew", [acl for acl in zk.get_acls("/crew")[0] if acl.id.id != "192.0.2.1"])
+	open("fresh", "w").close(), os.rename("fresh", "renewed")
 	for name in "asked", "retried", "saved", "claimed", "placed", *late:
 	    open(name, "w").close()
 	os.rename("spare", "moved"), os.rename("extra", "swapped")
@@ -365,26 +371,30 @@ EOT
 done
 
 test_expect_success 'the pause of the server has not counted against the edit' - <<\EOT
-	wait $slow_job && acl_is owner:cdrwa paused/slow && acl_is anyone:cdrwa plain/tardy &&
-	test_grep '/tardy: .*too late' plain.log
+	wait $slow_job && acl_is owner:r,anyone:cdrwa paused/slow && acl_is anyone:cdrwa plain/tardy
 EOT
 
 test_expect_success 'the removed save has not ended the pause of its editor' - <<\EOT
 	wait $undone_job && acl_is owner:cdrwa stalled/undone
 EOT
 
-test_expect_success 'an editor may pause after its backup, and other late files cause a warning' - <<\EOT
+test_expect_success 'an editor may pause after its backup, and other late files keep only a stricter ACL' - <<\EOT
 	wait $late_job &&
 	for name in asked retried moved
 	do
 		acl_is owner:cdrwa late/$name && test -k late/$name || return 1
 	done &&
-	for name in saved claimed placed removed swapped
+	for name in saved claimed placed swapped
 	do
 		acl_is anyone:cdrwa late/$name && test ! -k late/$name || return 1
 	done &&
-	test_equal 'removed brief guarded readable swapped' \
-		"$(sed -n 's,.* /\([a-z]*\): .*too late.*,\1,p' late.log | xargs)"
+	for name in removed guarded renewed
+	do
+		acl_is owner:cdrwa late/$name && test ! -k late/$name || return 1
+	done &&
+	acl_is owner:cdrwa,anyone:r late/readable && acl_is owner:cdrwa,ip:192.0.2.2:r late/crew/f &&
+	test_equal 'removed lifetime brief lifetime crew/f ACL swapped ACL' \
+		"$(sed -n 's,.* /\([a-z/]*\): .*too late to keep its \([a-zA-Z]*\).*,\1 \2,p' late.log | xargs)"
 EOT
 
 test_expect_success 'the warnings have a limit' - <<\EOT

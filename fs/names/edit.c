@@ -8,6 +8,7 @@
 #include "fs/file/ttl.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
+#include "src/client/privacy.h"
 #include "src/client/protect.h"
 #include "src/zk/code.h"
 #include "src/zk/path.h"
@@ -204,16 +205,20 @@ static bool is_backup_of(const struct predecessor *file, struct bytes path)
 	       !may_be_backup_of(file, own);
 }
 
+static void drop_lifetime(struct predecessor *file)
+{
+	file->stat.ephemeral_owner = 0;
+	file->kind = (struct zk_kind){0};
+}
+
 static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate fate,
 		 bool passes_on)
 {
 	struct bytes path = bytes_of_text(file->path);
 
 	file->fate = fate;
-	if (file->remover.thread == 0) {
-		file->stat.ephemeral_owner = 0;
-		file->kind = (struct zk_kind){0};
-	}
+	if (file->remover.thread == 0)
+		drop_lifetime(file);
 	if (passes_on && (file->acls.count > 0 || file->is_acl_hidden))
 		predecessors_add(&fs->names.predecessors, file, loop_now_ms(fs->loop));
 	else
@@ -287,6 +292,48 @@ struct predecessor *edit_find(const struct request *request, const struct node *
 	return found && found->fate != PREDECESSOR_PINNED ? found : NULL;
 }
 
+static void warn_of_lateness(struct fs *fs, const struct predecessor *old, const char *lost)
+{
+	char *text = mem_printf("a program has replaced it too late to keep its %s", lost);
+
+	edit_warn(fs, old->path, text);
+	free(text);
+}
+
+/* Narrowings do not count, because the new file's mode decides those. */
+static bool is_stricter(const struct fs *fs, const struct predecessor *old,
+			const struct zk_acls *acls, const struct attrs *attrs)
+{
+	const struct attrs of_old = edit_old_attrs(old);
+	struct zk_acls before, now;
+	struct buf memory[3];
+	bool result;
+
+	for (size_t i = 0; i < 3; i++)
+		buf_init(&memory[i], SIZE_MAX); /* replies bound them */
+	before = privacy_base(&old->acls, &of_old, &memory[0]);
+	now = privacy_base(acls, attrs, &memory[1]);
+	result = identity_copy_acls(&fs->identity, &before, &memory[2]).count > 0 &&
+		 protect_allows_copy(&now, &before) && !protect_allows_copy(&before, &now);
+	for (size_t i = 0; i < 3; i++)
+		buf_release(&memory[i]);
+	return result;
+}
+
+struct predecessor *edit_find_stricter(const struct request *request, const struct node *dir,
+				       struct bytes path, const struct zk_acls *acls,
+				       const struct attrs *attrs)
+{
+	struct predecessor *old = find_pending(request, dir, path);
+
+	if (!old || edit_find(request, dir, path) || !is_stricter(request->fs, old, acls, attrs))
+		return NULL;
+	if (old->stat.ephemeral_owner)
+		warn_of_lateness(request->fs, old, "lifetime");
+	drop_lifetime(old);
+	return old;
+}
+
 void edit_warn_if_late(const struct request *request, const struct node *dir, struct bytes path,
 		       const struct zk_acls *acls, bool is_persistent)
 {
@@ -295,10 +342,10 @@ void edit_warn_if_late(const struct request *request, const struct node *dir, st
 	if (!old || edit_find(request, dir, path))
 		return;
 	if (!protect_allows(&old->acls, acls) ||
-	    (protect_perms_of_world(acls) & ~protect_perms_of_world(&old->acls)) ||
-	    (old->stat.ephemeral_owner && is_persistent))
-		edit_warn(request->fs, old->path,
-			  "a program has replaced it too late to keep its ACL and lifetime");
+	    (protect_perms_of_world(acls) & ~protect_perms_of_world(&old->acls)))
+		warn_of_lateness(request->fs, old, "ACL");
+	else if (old->stat.ephemeral_owner && is_persistent)
+		warn_of_lateness(request->fs, old, "lifetime");
 }
 
 static bool has_several_identities(const struct fs_options *options)

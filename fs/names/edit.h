@@ -18,7 +18,9 @@
  * (fs/inode/predecessor.h), so `rm f; echo x >f` creates an unrelated file.
  *
  * A predecessor expires after seconds. But emacs can ask its user for an encoding after it has
- * renamed f to f~, so the first new file after such a backup may come up to a day later.
+ * renamed f to f~, so the first new file after such a backup may come up to a day later. For as long,
+ * any predecessor passes on an ACL that only takes permissions away from the default one. Another
+ * ACL could bring back an entry that has been removed from the whole tree meanwhile.
  *
  * A file is "temporary" for the process that has created it, while it has the default ACL and
  * lifetime. Nobody has chosen those, so such a file passes nothing on.
@@ -56,6 +58,14 @@ bool edit_is_pinned(const struct request *request, const struct node *dir, struc
 /* Return the caller's predecessor at path, or NULL. It is valid during this turn of the loop. */
 struct predecessor *edit_find(const struct request *request, const struct node *dir,
 			      struct bytes path);
+
+/*
+ * Return its expired predecessor, without a lifetime, if that has a stricter ACL than acls, which
+ * attrs describes.
+ */
+struct predecessor *edit_find_stricter(const struct request *request, const struct node *dir,
+				       struct bytes path, const struct zk_acls *acls,
+				       const struct attrs *attrs);
 
 /*
  * The caller is giving path to a file with that ACL and lifetime. Warn if a predecessor that has

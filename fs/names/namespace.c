@@ -323,21 +323,30 @@ static const struct predecessor *op_predecessor(const struct op *op)
 	return op->mode.sequential ? NULL : edit_find(op->request, op->dir, op_path(op));
 }
 
+static const struct predecessor *op_late_predecessor(const struct op *op)
+{
+	return op->mode.sequential ? NULL
+				   : edit_find_stricter(op->request, op->dir, op_path(op),
+							&op->birth.acls, &op->birth.attrs);
+}
+
 static void on_defaults_known(void *data, int error)
 {
 	struct op *op = data;
-	const struct predecessor *old = op_predecessor(op);
+	const struct predecessor *old = op_predecessor(op), *late = op_late_predecessor(op);
 
 	op->birth.is_default = !op->has_mode;
 	if (!error && old)
 		error = edit_carry_over(op->fs, old, &op->birth, op->has_mode ? NULL : &op->mode);
-	if (error) {
+	else if (!error && late)
+		error = edit_carry_over(op->fs, late, &op->birth, NULL);
+	else if (!error)
+		edit_warn_if_late(op->request, op->dir, op_path(op), &op->birth.acls,
+				  !op->has_mode && !op->birth.is_ephemeral);
+	if (error)
 		op_fail(op, error);
-		return;
-	}
-	edit_warn_if_late(op->request, op->dir, op_path(op), &op->birth.acls,
-			  !op->has_mode && !op->birth.is_ephemeral);
-	make_file(op);
+	else
+		make_file(op);
 }
 
 /* Make a file that has a znode of its own, and so may be a part of an edit. */
@@ -345,7 +354,7 @@ static void make_znode_file(struct op *op)
 {
 	const struct predecessor *old = op_predecessor(op);
 
-	if (old && edit_needs_default_acl(old, &op->birth))
+	if (old ? edit_needs_default_acl(old, &op->birth) : op_late_predecessor(op) != NULL)
 		birth_refresh(&op->birth, op_path(op), on_defaults_known, op);
 	else
 		on_defaults_known(op, 0);
