@@ -280,14 +280,25 @@ static void op_readlink(fuse_req_t fuse, fuse_ino_t nodeid)
 		show(fuse, GATE_VALUE, (struct gated){.node = node, .then = run_readlink});
 }
 
+/*
+ * dpkg links a file to such a name right before it replaces the file, so a copy does as well. If
+ * that fails for an edited conffile, dpkg replaces it anyway.
+ */
+static bool is_backup_by_dpkg(const char *name)
+{
+	return bytes_ends_with(bytes_of_text(name), bytes_of_text(".dpkg-old")) ||
+	       bytes_ends_with(bytes_of_text(name), bytes_of_text(".dpkg-tmp"));
+}
+
 /* False: answered. */
-static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid)
+static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid, const char *to_name)
 {
 	struct fs *fs = fs_of(fuse);
+	bool copies = fs->options->link_copies || is_backup_by_dpkg(to_name);
 
-	if (fs->options->link_copies && !past_owns(nodeid))
+	if (copies && !past_owns(nodeid))
 		return true;
-	if (!fs->options->link_copies && !fs->warned.of_link)
+	if (!copies && !fs->warned.of_link)
 		log_warn("mount", "a hard link was refused; with the option link=copy, link(2) "
 				  "copies the file: see HARD LINKS in zkfs-semantics(7)");
 	fs->warned.of_link = true;
@@ -297,7 +308,7 @@ static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid)
 
 static void op_link(fuse_req_t fuse, fuse_ino_t nodeid, fuse_ino_t to_parent, const char *to_name)
 {
-	struct node *source = may_link(fuse, nodeid) ? node_or_refuse(fuse, nodeid) : NULL;
+	struct node *source = may_link(fuse, nodeid, to_name) ? node_or_refuse(fuse, nodeid) : NULL;
 	struct node *to_dir = source ? node_or_refuse(fuse, to_parent) : NULL;
 	struct request *request = to_dir ? begin_change_in_dir(fuse, to_dir) : NULL;
 

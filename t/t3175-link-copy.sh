@@ -272,9 +272,9 @@ test_expect_success SSHD,MOUNT_NAMESPACE "ssh learns a host's second key" - <<\E
 	test_grep ecdsa a/known_hosts && ! grep ecdsa a/known_hosts.old
 EOT
 
-test_expect_success DPKG 'dpkg upgrades a package, and keeps the edited conffile' - <<\EOT
-	mkdir -p package/DEBIAN package/etc/app root/etc root/var/lib/dpkg a/app &&
-	ln -s "$PWD/a/app" root/etc/app && echo /etc/app/conf >package/DEBIAN/conffiles &&
+test_expect_success DPKG 'dpkg upgrades a package, and keeps the edited conffile, without the option' - <<\EOT
+	mkdir -p package/DEBIAN package/etc/app root/etc root/var/lib/dpkg off/app &&
+	ln -s "$PWD/off/app" root/etc/app && echo /etc/app/conf >package/DEBIAN/conffiles &&
 	for version in 1 2
 	do
 		printf '%s\n' 'Package: app' "Version: $version" 'Architecture: all' \
@@ -282,10 +282,10 @@ test_expect_success DPKG 'dpkg upgrades a package, and keeps the edited conffile
 		echo $version | tee package/etc/app/conf >package/etc/app/other &&
 		dpkg-deb -b package app.deb &&
 		dpkg --root="$PWD/root" --log=/dev/null --force-confnew -i app.deb &&
-		test_equal $version$version "$(cat a/app/conf)$(cat a/app/other)" &&
-		echo edited >a/app/conf || return 1
+		test_equal $version$version "$(cat off/app/conf)$(cat off/app/other)" &&
+		echo edited >off/app/conf || return 1
 	done &&
-	test_equal edited "$(cat a/app/conf.dpkg-old)"
+	test_equal edited "$(cat off/app/conf.dpkg-old)"
 EOT
 
 test "$TEST_SERVER" = zkfsd || test_done

@@ -4,7 +4,7 @@
 #include "fs/request/request.h"
 
 /*
- * link(2) with the option link=copy. A znode has one name, so the new name gets a copy:
+ * link(2) with the option link=copy, or by dpkg. A znode has one name, so the new name gets a copy:
  *
  *	find the place -> settle the source -> read it with its ACL -> multi(check, create)
  *
