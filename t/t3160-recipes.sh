@@ -130,10 +130,10 @@ test_expect_success 'queue: each job is done once, and after a crash again' - <<
 	echo crash | sh a/put.sh &&
 	start a work.sh && wait_for 10 'grep crash done' && crash a && touch crashed &&
 	for i in 1 2; do echo "sh $i" | sh a/put.sh && echo "py $i" | "$PYTHON" a/put.py || return 1; done &&
-	start b work.py && wait_for 20 'test "$(wc -l <done)" = 5' &&
-	start a work.sh && wait_for 10 'test "$(wc -l <done)" = 6' &&
-	test_equal 'crash sh 1 py 1 sh 2 py 2 crash' "$(echo $(cat done))" &&
-	on m2 start c work.sh &&
+	wait_for 10 '! grep held m1/.zkfs/locks' &&
+	start b work.py && wait_for 20 'test "$(wc -l <done)" = 6' &&
+	test_equal 'crash crash sh 1 py 1 sh 2 py 2' "$(echo $(cat done))" &&
+	start a work.sh && on m2 start c work.sh &&
 	for i in 3 4 5 6 7 8; do echo "sh $i" | sh a/put.sh || return 1; done &&
 	wait_for 10 'test "$(wc -l <done)" -ge 12 && test -z "$(find m1/jobs m1/taken m1/tmp -type f ! -name "*.lock")"' &&
 	test_equal 'sh 3 sh 4 sh 5 sh 6 sh 7 sh 8' "$(echo $(sed 1,6d done | sort))" &&
@@ -190,6 +190,16 @@ test_expect_success 'backup: the archive is private, and only a finished backup 
 	test_status 1 env STATUS=2 PATH="$PWD/bin:$PATH" sh a/save.sh &&
 	cmp good.tgz zk.tgz && test_equal zk.tgz "$(echo zk.tgz*)" &&
 	env STATUS=1 PATH="$PWD/bin:$PATH" sh a/save.sh && tar -tzf zk.tgz ./web/new
+EOT
+
+test "$TEST_SERVER" = apache ||
+test_expect_success 'backup: the archive is a snapshot' - <<\EOT
+	program a save.sh && echo before >m1/web/changing && test_when_finished 'rm bin/tar' &&
+	own tar "echo after | tee $PWD/m1/web/changing $PWD/m1/web/.ephemeral/late
+		exec $(command -v tar)"' "$@"' &&
+	env PATH="$PWD/bin:$PATH" sh a/save.sh && test_equal after "$(cat m1/web/late)" &&
+	test_equal before "$(tar -xzOf zk.tgz ./web/changing)" && ! tar -tzf zk.tgz ./web/late &&
+	rm m1/web/late
 EOT
 
 # The proxy logs each request that has a secret or a private mode, in the order of the server.

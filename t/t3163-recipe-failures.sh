@@ -113,6 +113,16 @@ test_expect_success 'queue: a restarted worker starts no second handler on its j
 	done
 EOT
 
+test_expect_success 'queue: the Python worker loses no job that fails, or whose machine crashes' - <<\EOT
+	fresh_queue && put bad && put slow && touch b/go &&
+	own handle 'job=$(cat) && echo "$HOST $job" >>../attempts
+		until test "$job" != slow || test -e go; do sleep 0.05; done
+		test "$job" != bad' &&
+	start a work.py && wait_for 10 'grep slow attempts' && crash a && start b work.py &&
+	attempts_were 'a bad a slow b bad b slow b bad' && test_equal bad "$(cat m1/failed/*)" &&
+	crash b
+EOT
+
 test_expect_success 'queue: kazoo can take a job that has returned' - <<\EOT
 	fresh_queue && mkdir m1/taken/dead && touch m1/taken/dead.lock &&
 	echo returned >m1/taken/dead/entry-100-0000000000+ &&

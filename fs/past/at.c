@@ -58,12 +58,17 @@ void at_getattr(struct request *request, struct old *old)
 void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size)
 {
 	char text[32];
+	int64_t number;
 
-	if (!old->root || old_is_latest(old) || strcmp(name, "user.zk.zxid") != 0) {
+	if (old->root && !old_is_latest(old) && strcmp(name, "user.zk.zxid") == 0) {
+		number = old->root->zxid;
+	} else if (old->has_stat && strcmp(name, "user.zk.ephemeralOwner") == 0) {
+		number = old->stat.ephemeral_owner;
+	} else {
 		request_reply_error(request, ENODATA);
 		return;
 	}
-	(void)snprintf(text, sizeof(text), "0x%" PRIx64, (uint64_t)old->root->zxid);
+	(void)snprintf(text, sizeof(text), "0x%" PRIx64, (uint64_t)number);
 	request_reply_xattr(request, size, bytes_of_text(text));
 }
 

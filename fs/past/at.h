@@ -27,7 +27,7 @@ void at_lookup(struct request *request, struct old *dir, const char *shown);
 
 void at_getattr(struct request *request, struct old *old);
 void at_readlink(struct request *request, struct old *old);
-/* The only attribute is user.zk.zxid: the transaction after which the tree is shown. */
+/* The attributes are user.zk.ephemeralOwner, and user.zk.zxid for the moment that is shown. */
 void at_getxattr(struct request *request, const struct old *old, const char *name, size_t size);
 
 void at_open(struct request *request, struct old *old);
