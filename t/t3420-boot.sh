@@ -22,6 +22,28 @@ test_expect_success 'bg mounts without a server: soft fails, hard waits, and bot
 	unwatch
 EOT
 
+# The calls wait while the root shows the default mode.
+for options in bg,hard bg,hard,nocto
+do
+	test_expect_success ROOT "$options: calls that wait for the first server obey the root's mode" - <<\EOT
+	mount_for_now m && mkdir -p m/closed m/open && chmod 700 m/closed && chmod a+x . &&
+	echo value | tee m/closed/f m/closed/.data m/open/f m/open/.data && stop_zkfsd && jobs= &&
+	for root in closed open
+	do
+		mount_for_now $root $options "$server_addr/$root" && rm -f $root.out &&
+		for call in "cat $root/f" "cat $root/.data" "ls $root"
+		do
+			{ setpriv --reuid=1234 --regid=1234 --clear-groups $call >>$root.out 2>&1 & } &&
+			jobs="$jobs $!" && wait_for 10 "grep -e request_wait -e fuse /proc/$!/wchan" ||
+			return 1
+		done
+	done &&
+	start_zkfsd && { wait $jobs || :; } &&
+	test_equal 3 "$(grep -o 'Permission denied' closed.out | wc -l)" &&
+	test_equal 'f value value' "$(sort open.out | xargs)"
+EOT
+done
+
 test_expect_success 'with bg, a server that refuses the login later ends the mount, with the reason' - <<\EOT
 	stop_zkfsd &&
 	mount_zkfs refused bg && pid=$(mount_pid refused) &&

@@ -149,6 +149,7 @@ struct fs {
 	struct {                        /* owner: fs/request */
 		struct list all;        /* struct request, unanswered, oldest first */
 		struct retries retries; /* of system calls that were ESTALE */
+		bool knows_root;        /* The kernel has been shown the root's real mode. */
 		struct confinement {    /* see fs/request/confine.h */
 			struct caller_mounts mounts;
 			uint64_t logged[CONFINE_LOGGED_MAX]; /* hashes of paths */

@@ -155,6 +155,39 @@ static void get_root(struct request *request, struct node *root)
 	znode_get(request->fs, bytes_of_text(root->path), ZNODE_STAT, on_stat, query);
 }
 
+struct root_check {
+	struct caller_credentials *credentials;
+	int want;
+	void (*then)(void *data, int error);
+	void *data;
+};
+
+static void on_root(void *data, int32_t code, int error, struct znode *znode)
+{
+	struct root_check *check = data;
+
+	if (!error &&
+	    !credentials_permit(check->credentials, &znode->attrs, ATTRS_DIR, check->want))
+		error = EACCES;
+	check->then(check->data, error);
+	free(check->credentials);
+	free(check);
+}
+
+void attr_check_root(const struct request *request, const struct node *dir, int want,
+		     void (*then)(void *data, int error), void *data)
+{
+	struct root_check check = {.want = want, .then = then, .data = data};
+
+	if (request->precedes_root && node_is_root(dir))
+		check.credentials = credentials_new(request);
+	if (!check.credentials)
+		then(data, 0);
+	else
+		znode_get(request->fs, bytes_of_text(dir->path), ZNODE_STAT, on_root,
+			  mem_dup(&check, sizeof(check)));
+}
+
 void attr_get(struct request *request, struct node *node)
 {
 	node = request_follow(request, node);

@@ -12,4 +12,12 @@ void attr_get(struct request *request, struct node *node);
 void attr_set(struct request *request, struct node *node, const struct stat *attr, int to_set,
 	      struct fuse_file_info *fi);
 
+/*
+ * Until a server has first answered, the kernel checks the default mode in place of the root's. If
+ * the request has passed that way and dir is the root, check its real mode for want (R_OK or X_OK).
+ * then gets 0 or an errno, usually at once.
+ */
+void attr_check_root(const struct request *request, const struct node *dir, int want,
+		     void (*then)(void *data, int error), void *data);
+
 #endif

@@ -3,8 +3,10 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/events/change.h"
+#include "fs/names/attr.h"
 #include "fs/names/gone.h"
 #include "fs/names/stream.h"
 #include "fs/request/shown.h"
@@ -100,6 +102,18 @@ static void on_opened(void *data, int32_t code, int error, struct znode *znode)
 	free(opendir);
 }
 
+static void on_permitted(void *data, int error)
+{
+	struct opendir *opendir = data;
+	struct stream *stream = opendir->stream;
+
+	if (error)
+		on_opened(opendir, ZK_OK, error, NULL);
+	else
+		znode_get(stream->fs, bytes_of_text(stream->dir->path), ZNODE_CHILDREN, on_opened,
+			  opendir);
+}
+
 void dir_open(struct request *request, struct node *dir, struct fuse_file_info *fi)
 {
 	struct stream *stream;
@@ -116,7 +130,7 @@ void dir_open(struct request *request, struct node *dir, struct fuse_file_info *
 	}
 	opendir = mem_alloc(sizeof(*opendir));
 	*opendir = (struct opendir){.request = request_hold(request), .stream = stream, .fi = *fi};
-	znode_get(request->fs, bytes_of_text(dir->path), ZNODE_CHILDREN, on_opened, opendir);
+	attr_check_root(request, dir, R_OK, on_permitted, opendir);
 }
 
 void dir_release(struct request *request, struct fuse_file_info *fi)

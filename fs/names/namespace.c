@@ -2,7 +2,9 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "fs/base/reply.h"
 #include "fs/cache/listing.h"
@@ -13,6 +15,7 @@
 #include "fs/file/ttl.h"
 #include "fs/host/call.h"
 #include "fs/lock/lock.h"
+#include "fs/names/attr.h"
 #include "fs/names/edit.h"
 #include "fs/names/gone.h"
 #include "src/base/mem.h"
@@ -248,9 +251,25 @@ static void on_lookup_place(void *data, int error, const struct place *place)
 	}
 }
 
+static void on_lookup_permitted(void *data, int error)
+{
+	struct op *op = data;
+
+	if (error)
+		op_fail(op, error);
+	else
+		place_find(op->fs, op->dir, op->shown, on_lookup_place, op);
+}
+
+/* .zkfs must answer without a server, and checks its readers itself. */
 void namespace_lookup(struct request *request, struct node *dir, const char *shown)
 {
-	place_find(request->fs, dir, shown, on_lookup_place, op_begin(request, dir, shown));
+	struct op *op = op_begin(request, dir, shown);
+
+	if (strcmp(shown, ".zkfs") == 0)
+		on_lookup_permitted(op, 0);
+	else
+		attr_check_root(request, dir, X_OK, on_lookup_permitted, op);
 }
 
 /* ---- making ---- */

@@ -178,6 +178,7 @@ struct request *request_begin(struct fs *fs, fuse_req_t fuse)
 					  .user = context->uid,
 					  .group = context->gid,
 					  .umask = context->umask & 0777};
+	request->precedes_root = !fs->requests.knows_root;
 	request->begun_ms = loop_now_ms(fs->loop);
 	list_append(&fs->requests.all, &request->link);
 	if (fs->kernel.wait_max_ms)

@@ -42,6 +42,7 @@ struct request {
 	struct node *inode;
 	uint64_t moved_ino; /* of the node that request_follow has left, or 0 */
 	bool renames_between_dirs;
+	bool precedes_root; /* The kernel did not know the root's real mode yet. */
 	bool answered;
 	bool awaits_readers; /* Its success waits until no lease hides the mount's writes. */
 	bool is_late;        /* It is answered, but the kernel has not got that answer yet. */

@@ -101,8 +101,10 @@ void node_stat(struct fs *fs, struct node *node, const struct viewer *viewer, st
 
 	/* An open file keeps its attributes when another znode has taken its path. */
 	if (node->znode && (node->znode->known & ZNODE_STAT) &&
-	    (!node->file || !node->czxid || node->czxid == node->znode->stat.czxid))
+	    (!node->file || !node->czxid || node->czxid == node->znode->stat.czxid)) {
 		node_take_stat(node, node->znode);
+		fs->requests.knows_root |= node_is_root(node) && node->znode->acl.is_known;
+	}
 	stored = stored_for(fs, node);
 	shown = attrs_shown(&stored, node_type(node), fs->options);
 	seen = node->stat;
