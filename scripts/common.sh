@@ -20,7 +20,7 @@ APK_PACKAGES="build-base linux-headers autoconf automake pkgconf bash fuse3 fuse
 # and the tools that must work on a mount.
 # shellcheck disable=SC2034 # scripts/test reads it
 TEST_PACKAGES="$BUILD_PACKAGES libcmocka-dev binutils
-	zookeeper zookeeper-bin libzookeeper-mt-dev default-jre-headless
+	zookeeper zookeeper-bin libzookeeper-mt-dev libcurator-recipes-java default-jre-headless
 	krb5-kdc krb5-admin-server krb5-user openssl
 	inotify-tools attr curl ca-certificates git openssh-client libfaketime
 	busybox zsh

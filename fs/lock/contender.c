@@ -2,7 +2,6 @@
 #include "fs/lock/contender_impl.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -14,6 +13,7 @@
 #include "src/base/log.h"
 #include "src/base/mem.h"
 #include "src/base/number.h"
+#include "src/base/siphash.h"
 #include "src/zk/code.h"
 #include "src/zk/name.h"
 #include "src/zk/opcode.h"
@@ -323,7 +323,15 @@ struct found {
 	struct contender_name own_name;
 	struct bytes before; /* the last one that holds it up; null: none */
 	bool is_behind_writer;
+	bool is_behind_curator;
 };
+
+static bool is_own(const struct contender *contender, struct bytes name,
+		   const struct contender_name *parsed)
+{
+	return parsed->token ? parsed->token == contender->czxid
+			     : memcmp(name.data, contender->id, CONTENDER_ID_SIZE) == 0;
+}
 
 static bool is_blocker(const struct contender *contender, const struct found *found,
 		       struct bytes name, struct contender_name *ret_parsed)
@@ -339,15 +347,15 @@ static struct found find(const struct contender *contender, const struct jute_st
 	struct contender_name other;
 	struct bytes name;
 
-	for (size_t at = 0; jute_strings_next(names, &at, &name);)
-		if (bytes_size(name) > strlen(contender->id) &&
-		    memcmp(name.data, contender->id, strlen(contender->id)) == 0 &&
-		    name_parse_contender(name, &found.own_name))
+	for (size_t at = 0; bytes_is_null(found.own) && jute_strings_next(names, &at, &name);)
+		if (name_parse_contender(name, &found.own_name) &&
+		    is_own(contender, name, &found.own_name))
 			found.own = name;
 	for (size_t at = 0; !bytes_is_null(found.own) && jute_strings_next(names, &at, &name);) {
 		if (!is_blocker(contender, &found, name, &other))
 			continue;
 		found.is_behind_writer |= other.exclusive;
+		found.is_behind_curator |= other.is_curators;
 		if (bytes_is_null(found.before) || is_earlier(&before, &other)) {
 			found.before = name;
 			before = other;
@@ -390,21 +398,117 @@ static void begin_grace(struct contender *contender)
 	timer_start(contender->grace, on_grace_over, (uint64_t)grace_ms);
 }
 
+/* After a step of placing, the next list decides what remains to be done. */
+static void end_placing_step(struct contender *contender, int error)
+{
+	if (error && contender->then)
+		contender_fail(contender, error == ENOENT ? EIO : error);
+	else
+		contender_act(contender);
+}
+
+static void on_token(const struct zk_reply *reply, void *data)
+{
+	struct contender *contender = data;
+	struct zk_get_data_response own;
+	int error = reply_data(reply, &own);
+
+	if (!take_answer(contender, reply))
+		return;
+	if (!error)
+		contender->czxid = own.stat.czxid;
+	end_placing_step(contender, error);
+}
+
+static void on_placed(const struct zk_reply *reply, void *data)
+{
+	int32_t code;
+	size_t at;
+
+	if (take_answer(data, reply))
+		end_placing_step(
+			data, reply_is_unknown(reply) ? 0 : reply_multi_errno(reply, &code, &at));
+}
+
+static void place(struct contender *contender)
+{
+	struct zk_request request;
+	struct zk_acls acls;
+	struct buf memory;
+	char *name;
+	char *path;
+
+	if (contender->czxid == 0) {
+		zk_request_get_data(&request, contender_path(contender), false);
+		submit(contender, &request, on_token);
+		return;
+	}
+	name = name_place_contender(zk_path_name(contender_path(contender)), contender->czxid);
+	path = zk_path_join(bytes_of_text(contender->lock), bytes_of_text(name));
+	buf_init(&memory, SIZE_MAX); /* the option bounds it */
+	acls = choose_acls(contender, &memory);
+	zk_request_multi_begin(&request);
+	zk_request_multi_create(&request, bytes_of_text(path), bytes_of_text(contender->who), &acls,
+				ZK_EPHEMERAL);
+	zk_request_multi_delete(&request, contender_path(contender), -1);
+	zk_request_multi_end(&request);
+	buf_release(&memory);
+	free(path);
+	free(name);
+	free(contender->path);
+	contender->path = NULL;
+	contender->is_uncertain = true;
+	author_sign(&contender->fs->authors, &contender->author, &request);
+	submit(contender, &request, on_placed);
+}
+
+static uint64_t *refusal_slot(const struct contender *contender)
+{
+	return &contender->fs->locks.contenders
+			->refusals[contender->lock_hash % REFUSAL_SLOT_COUNT];
+}
+
+static bool is_try(const struct contender *contender)
+{
+	return contender->then && !contender->may_wait && !contender->beside;
+}
+
+/* Return whether one of Curator's would refuse a new try, and remember that for the next. */
+static bool note_refusal(const struct contender *contender, const struct jute_strings *names)
+{
+	uint64_t *slot = refusal_slot(contender);
+	struct contender_name other;
+	struct bytes name;
+
+	for (size_t at = 0; jute_strings_next(names, &at, &name);) {
+		if (name_parse_contender(name, &other) && other.is_curators &&
+		    (other.exclusive || contender->exclusive)) {
+			*slot = contender->lock_hash;
+			return true;
+		}
+	}
+	if (*slot == contender->lock_hash)
+		*slot = 0;
+	return false;
+}
+
 static void take_list(struct contender *contender, const struct jute_strings *names)
 {
 	struct found found = find(contender, names);
 	bool is_first_upgrade = contender->beside && !found.is_behind_writer;
+	bool is_refused = is_try(contender) && note_refusal(contender, names);
 
 	if (bytes_is_null(found.own)) {
 		/* The contender's znode was never made; or somebody has removed it. */
 		free(contender->path);
 		contender->path = NULL;
-		if (contender->is_uncertain && contender->then) {
+		if (contender->is_uncertain && contender->then && !is_refused) {
 			contender->is_uncertain = false;
+			contender->czxid = 0;
 			contender->state = CREATING;
 			contender_act(contender);
 		} else {
-			contender_tell(contender, EIO);
+			contender_tell(contender, is_refused ? EWOULDBLOCK : EIO);
 			contender_free(contender);
 		}
 		return;
@@ -420,6 +524,8 @@ static void take_list(struct contender *contender, const struct jute_strings *na
 		contender_fail(contender, EWOULDBLOCK);
 	} else if (contender->beside && found.is_behind_writer) {
 		contender_fail(contender, EDEADLK);
+	} else if (found.is_behind_curator && !found.own_name.token) {
+		place(contender);
 	} else {
 		if (!contender->may_wait && !contender->grace)
 			begin_grace(contender);
@@ -532,7 +638,8 @@ static void on_verified(const struct zk_reply *reply, void *data)
 	if (reply->outcome != ZK_OUTCOME_REPLIED)
 		return; /* the next connection verifies it */
 	if (reply_data(reply, &response) == 0) {
-		contender->czxid = response.stat.czxid;
+		if (contender->czxid == 0)
+			contender->czxid = response.stat.czxid;
 	} else if (reply->code == ZK_NONODE) {
 		contender_take_deletion(contender);
 	} else if (reply->code == ZK_THROTTLEDOP) {
@@ -625,21 +732,21 @@ void contender_act(struct contender *contender)
 
 static void make_id(struct contender *contender)
 {
-	uint8_t bytes[CONTENDER_ID_SIZE];
+	uint8_t bytes[CONTENDER_RANDOM_SIZE];
 
 	ASSERT(getrandom(bytes, sizeof(bytes), 0) == sizeof(bytes));
-	for (size_t i = 0; i < CONTENDER_ID_SIZE; i++)
-		(void)sprintf(contender->id + 2 * i, "%02x", bytes[i]);
+	name_new_contender_id(bytes, contender->id);
 }
 
 struct contender *contender_new(struct fs *fs, const struct contest *contest,
 				contender_then_fn then, void *data)
 {
+	static const uint64_t key[2];
 	struct contender *contender = mem_zalloc(sizeof(*contender));
 
 	contender->fs = fs;
-	contender->state = CREATING;
 	contender->lock = bytes_dup(contest->path);
+	contender->lock_hash = siphash(key, contest->path.data, bytes_size(contest->path));
 	contender->exclusive = contest->exclusive;
 	contender->may_wait = contest->may_wait;
 	contender->begun_ms = loop_now_ms(fs->loop);
@@ -651,7 +758,10 @@ struct contender *contender_new(struct fs *fs, const struct contest *contest,
 	contender->data = data;
 	make_id(contender);
 	list_append(&fs->locks.contenders->all, &contender->link);
-	send_create(contender);
+	contender->is_uncertain =
+		is_try(contender) && *refusal_slot(contender) == contender->lock_hash;
+	contender->state = contender->is_uncertain ? LOOKING : CREATING;
+	contender_act(contender);
 	return contender;
 }
 

@@ -18,7 +18,16 @@ struct zk_request;
  *	<32 hex digits>__lock__0000000012	exclusive: waits for all before it
  *	<32 hex digits>__rlock__0000000013	shared: waits for the exclusive ones
  *
- * They also wait for Curator's contenders (src/zk/name.h), but those do not wait for them.
+ * Curator's locks take part too, through the 32 digits (src/zk/name.h). A new contender sorts first
+ * for Curator, so all later ones wait for it. But so does an earlier one that is still waiting.
+ * A contender that has to wait for one of Curator's is therefore placed: one multi replaces its
+ * znode with one that has the same number, and sorts by it. It keeps its turn and its token.
+ *
+ * A try, which may not wait, also sorts first for a moment, so programs that poll could starve
+ * Curator. After a refusal because of Curator, the mount's next try therefore begins with a list.
+ *
+ * Curator's read lock waits only for names with "__WRIT__", so it ignores an exclusive contender.
+ * Mounts of release 1.3.0 would ignore a contender with such a name.
  *
  * Each waits for the end of its predecessor alone, so an unlock wakes one. A free lock takes one
  * round trip, because the list is requested together with the create. Only a list grants the lock,

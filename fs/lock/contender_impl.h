@@ -4,8 +4,9 @@
 #include "fs/base/grant.h"
 #include "fs/core/fs.h"
 #include "fs/lock/contender.h"
+#include "src/zk/name.h"
 
-enum { CONTENDER_ID_SIZE = 16 };
+enum { REFUSAL_SLOT_COUNT = 256 };
 
 enum contender_state { CREATING, LOOKING, WAITING, HELD, ENDING };
 
@@ -14,6 +15,8 @@ struct contenders {
 	struct list all;
 	bool is_anonymous; /* the server has refused an ACL with the scheme auth */
 	uv_timer_t retry;  /* for what could not be sent, or was without effect */
+	/* The hashes of the locks whose last try was refused because of Curator. */
+	uint64_t refusals[REFUSAL_SLOT_COUNT];
 };
 
 struct contender {
@@ -21,9 +24,10 @@ struct contender {
 	struct fs *fs;
 	enum contender_state state;
 	char *lock; /* the znode that it contends for */
-	char id[2 * CONTENDER_ID_SIZE + 1];
+	uint64_t lock_hash;
+	char id[CONTENDER_ID_SIZE + 1];
 	char *path;   /* its own znode's; NULL until that is known */
-	zxid_t czxid; /* of that znode: the fencing token. A lost reply delays it by a round trip */
+	zxid_t czxid; /* of its first znode: the fencing token. 0 while a lost reply delays it */
 	char *predecessor;     /* WAITING */
 	char *beside;          /* the name of the contender that it passes over, or NULL */
 	unsigned sharer_count; /* users beyond the first */
@@ -33,7 +37,7 @@ struct contender {
 	uv_timer_t *grace;    /* ends the wait of an upgrade that may not wait; or NULL */
 	bool is_asking;       /* a request is in flight */
 	uint64_t early_id;    /* of the list that went out with the create and is in flight, or 0 */
-	bool is_uncertain;    /* the answer to the create was lost */
+	bool is_uncertain;    /* only a sync and a list can tell which znode it has */
 	bool must_look_again; /* the predecessor ended while a request was in flight */
 	bool grants_to_auth;  /* its create has added an entry with the scheme auth */
 	/* HELD: */

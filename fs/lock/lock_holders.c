@@ -27,7 +27,7 @@ struct holder_search {
 struct holder_question {
 	struct holder_search *search;
 	char *path;
-	bool exclusive;
+	struct contender_name name;
 };
 
 static void send_list(struct holder_search *search);
@@ -65,8 +65,8 @@ static void print_holder(const struct holder_question *question,
 {
 	struct buf *lines = &question->search->lines;
 
-	buf_printf(lines, "%s %" PRId64, question->exclusive ? "exclusive" : "shared",
-		   holder->stat.czxid);
+	buf_printf(lines, "%s %" PRId64, question->name.exclusive ? "exclusive" : "shared",
+		   question->name.token ? question->name.token : holder->stat.czxid);
 	print_text(lines, zk_path_name(bytes_of_text(question->path)));
 	print_text(lines, holder->data);
 	buf_append_text(lines, "\n");
@@ -87,7 +87,8 @@ static void on_holder(struct request *request, const struct zk_reply *reply, voi
 	join_done(search->join, error == ENOENT || error == EACCES ? 0 : error);
 }
 
-static void ask_for_holder(struct holder_search *search, struct bytes name, bool exclusive)
+static void ask_for_holder(struct holder_search *search, struct bytes name,
+			   struct contender_name parsed)
 {
 	struct holder_question *question = mem_alloc(sizeof(*question));
 	struct zk_request request;
@@ -95,7 +96,7 @@ static void ask_for_holder(struct holder_search *search, struct bytes name, bool
 	*question = (struct holder_question){
 		.search = search,
 		.path = zk_path_join(bytes_of_text(search->path), name),
-		.exclusive = exclusive,
+		.name = parsed,
 	};
 	join_wait(search->join);
 	zk_request_get_data(&request, bytes_of_text(question->path), false);
@@ -119,7 +120,7 @@ static void on_list(struct request *request, const struct zk_reply *reply, void 
 		if (name_parse_contender(name, &parsed) &&
 		    !contender_waits(&parsed, &list.children) &&
 		    ++search->holder_count <= LINE_COUNT_MAX)
-			ask_for_holder(search, name, parsed.exclusive);
+			ask_for_holder(search, name, parsed);
 	join_end(search->join);
 }
 

@@ -16,12 +16,14 @@
  */
 #include "src/zk/name.h"
 
+#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "src/base/assert.h"
+#include "src/base/mem.h"
 #include "src/base/number.h"
 #include "src/zk/opcode.h"
 #include "src/zk/stored_name.h"
@@ -355,8 +357,22 @@ static bool begins_like(const char *text, size_t size, const char *pattern)
 	return true;
 }
 
-#define KAZOO_ID   "################################"
-#define CURATOR_ID "_c_########-####-####-####-############-"
+#define KAZOO_ID    "################################"
+#define CURATOR_ID  "_c_########-####-####-####-############-"
+#define PLACED_MARK "ffffff"
+
+static zxid_t parse_token(const char *id, int32_t number)
+{
+	static const char place[] = "##########" PLACED_MARK;
+	int64_t placed_at;
+
+	if (!begins_like(id, CONTENDER_ID_SIZE, place) ||
+	    !number_parse_bytes(bytes_of(id, strspn(place, "#")), NUMBER_DIGITS, 0, UINT32_MAX,
+				&placed_at) ||
+	    placed_at != (uint32_t)number)
+		return 0;
+	return (zxid_t)strtoull(id + strlen(place), NULL, 16); /* it stops at "__" */
+}
 
 bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed)
 {
@@ -378,8 +394,12 @@ bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed)
 
 		if (!begins_like(text, size, kinds[i].prefix))
 			continue;
+		if (!parse_sequence(text + prefix_size, size - prefix_size, &ret_parsed->number))
+			return false;
 		ret_parsed->exclusive = kinds[i].exclusive;
-		return parse_sequence(text + prefix_size, size - prefix_size, &ret_parsed->number);
+		ret_parsed->is_curators = text[0] == '_';
+		ret_parsed->token = parse_token(text, ret_parsed->number);
+		return true;
 	}
 	return false;
 }
@@ -389,4 +409,24 @@ bool name_is_contender(struct bytes name)
 	struct contender_name parsed;
 
 	return name_parse_contender(name, &parsed);
+}
+
+void name_new_contender_id(const uint8_t random[CONTENDER_RANDOM_SIZE],
+			   char ret_id[CONTENDER_ID_SIZE + 1])
+{
+	int at = sprintf(ret_id, "000000000000");
+
+	for (size_t i = 0; i < CONTENDER_RANDOM_SIZE; i++)
+		at += sprintf(ret_id + at, "%02x", random[i]);
+}
+
+char *name_place_contender(struct bytes name, zxid_t token)
+{
+	struct contender_name parsed;
+
+	ASSERT(name_parse_contender(name, &parsed));
+	/* The number is unsigned here, because a name with a minus sign would be no contender's. */
+	return mem_printf("%010" PRIu32 PLACED_MARK "%016" PRIx64 "%.*s", (uint32_t)parsed.number,
+			  (uint64_t)token, name.size - CONTENDER_ID_SIZE,
+			  (const char *)name.data + CONTENDER_ID_SIZE);
 }

@@ -2,6 +2,7 @@
 #define ZK_NAME_H
 
 #include "src/base/bytes.h"
+#include "src/zk/zxid.h"
 
 /*
  * Shown names: how the name of a znode is shown, and what a shown name means.
@@ -65,12 +66,26 @@ void name_mode_format(const struct create_mode *mode, char ret_text[64]);
  *	<32 hex>__lock__0000000003         <32 hex>__rlock__0000000003
  *	_c_<UUID>-lock-0000000003
  *	_c_<UUID>-__WRIT__0000000003       _c_<UUID>-__READ__0000000003
+ *
+ * Curator sorts all children as text: its own by their numbers, and others by their whole names.
+ * So the 32 digits of a mount's contender are its place in that order (fs/lock/contender.h):
+ *
+ *	new       000000000000 | random:20                before all of Curator's but number 0
+ *	placed    its own number:10 | ffffff | token:16   where its number belongs
  */
+enum { CONTENDER_ID_SIZE = 32, CONTENDER_RANDOM_SIZE = 10 };
+
 struct contender_name {
 	bool exclusive;
+	bool is_curators;
 	int32_t number;
+	zxid_t token; /* of a placed one: the czxid of the znode that it has replaced; else 0 */
 };
 bool name_parse_contender(struct bytes name, struct contender_name *ret_parsed);
 bool name_is_contender(struct bytes name);
+void name_new_contender_id(const uint8_t random[CONTENDER_RANDOM_SIZE],
+			   char ret_id[CONTENDER_ID_SIZE + 1]);
+/* The placed name of a mount's contender. The caller frees it. */
+char *name_place_contender(struct bytes name, zxid_t token);
 
 #endif

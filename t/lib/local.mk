@@ -1,5 +1,6 @@
 # The harness of the scripts (test-lib.sh), and the functions and programs that they share.
 EXTRA_DIST += \
+	%D%/CuratorLocks.java \
 	%D%/admin.py \
 	%D%/advice.sh \
 	%D%/apache-data.py \

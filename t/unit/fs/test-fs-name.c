@@ -334,6 +334,55 @@ static void lock_contenders_are_known_by_their_names(void **state)
 	assert_false(name_is_contender(BYTES_NULL));
 }
 
+static struct contender_name parse_contender(const char *name)
+{
+	struct contender_name parsed;
+
+	assert_true(name_parse_contender(bytes_of_text(name), &parsed));
+	return parsed;
+}
+
+static void a_new_contender_sorts_before_the_numbers_of_curator(void **state)
+{
+	uint8_t random[CONTENDER_RANDOM_SIZE];
+	char id[CONTENDER_ID_SIZE + 1];
+
+	memset(random, 0xff, sizeof(random));
+	name_new_contender_id(random, id);
+	assert_string_equal(id, "000000000000ffffffffffffffffffff");
+	assert_true(strcmp(id, "0000000001") < 0);
+	assert_int_equal(
+		parse_contender("000000000000ffffffffffffffffffff__lock__0000000000").token, 0);
+}
+
+static void a_placed_contender_sorts_by_its_number_and_keeps_its_token(void **state)
+{
+	char *name = name_place_contender(bytes_of_text(UUID "__rlock__0000000019"), INT64_MAX);
+	struct contender_name parsed = parse_contender(name);
+
+	assert_true(strcmp("0000000018", name) < 0);
+	assert_true(strcmp(name, "0000000020") < 0);
+	assert_false(parsed.exclusive);
+	assert_int_equal(parsed.number, 19);
+	assert_int_equal(parsed.token, INT64_MAX);
+	free(name);
+
+	name = name_place_contender(bytes_of_text(UUID "__lock__-2147483648"), 0x10000002a);
+	assert_string_equal(name, "2147483648ffffff000000010000002a__lock__-2147483648");
+	assert_int_equal(parse_contender(name).token, 0x10000002a);
+	free(name);
+}
+
+static void other_contenders_have_no_token_in_their_names(void **state)
+{
+	assert_int_equal(parse_contender(UUID "__lock__0123456789").token, 0);
+	assert_int_equal(
+		parse_contender("0000000004ffffff000000010000002a__lock__0000000003").token, 0);
+	assert_int_equal(parse_contender(CURATOR "lock-0000000003").token, 0);
+	assert_true(parse_contender(CURATOR "lock-0000000003").is_curators);
+	assert_false(parse_contender(UUID "__lock__0000000003").is_curators);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -349,6 +398,9 @@ int main(void)
 		cmocka_unit_test(modes_compose),
 		cmocka_unit_test(what_zookeeper_takes_in_no_name_is_stored_behind_a_mark),
 		cmocka_unit_test(lock_contenders_are_known_by_their_names),
+		cmocka_unit_test(a_new_contender_sorts_before_the_numbers_of_curator),
+		cmocka_unit_test(a_placed_contender_sorts_by_its_number_and_keeps_its_token),
+		cmocka_unit_test(other_contenders_have_no_token_in_their_names),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
