@@ -87,9 +87,12 @@ test_expect_success 'edits begin that pause for six seconds' - <<\EOT
 	done &&
 	echo old | tee late/.ephemeral/brief late/usual && new_file /guarded auth::cdrwa &&
 	new_file /readable auth::cdrwa,world:anyone:r && echo old | tee late/spare late/extra late/third &&
-	new_file /renewed auth::cdrwa &&
+	new_file /rewritten auth::cdrwa &&
 	mkdir late/crew && cli setAcl /crew auth::cdrwa,ip:192.0.2.1:r,ip:192.0.2.2:r &&
 	new_file /crew/f auth::cdrwa,ip:192.0.2.1:r &&
+	new_file /narrowed auth::cdrwa,ip:192.0.2.1:r && new_file /unwritable world:anyone:r &&
+	new_file /optional auth::cdrwa && new_file /widened auth::cdrwa &&
+	mount_zkfs opted "authfile=$PWD/login,acl=auth::cdrwa,world:anyone:r" &&
 	sync late && cat >late.py <<-\EOF &&
 	import contextlib, os, time
 	os.chdir("late")
@@ -100,13 +103,16 @@ test_expect_success 'edits begin that pause for six seconds' - <<\EOT
 	with contextlib.suppress(OSError), open("retried", "w") as file:
 	    file.write("too large" * 200000)
 	assert not zk.exists("/retried")
-	late = ["removed", "brief", "usual", "guarded", "readable", "crew/f"]
-	for name in "swapped", "renewed", *late:
+	late = ["removed", "brief", "usual", "guarded", "readable", "crew/f", "unwritable", "../opted/optional"]
+	for name in "swapped", "rewritten", "narrowed", "widened", *late:
 	    os.unlink(name)
 	time.sleep(6)
 	zk.add_auth("digest", "owner:word")
 	zk.set_acls("/crew", [acl for acl in zk.get_acls("/crew")[0] if acl.id.id != "192.0.2.1"])
-	open("fresh", "w").close(), os.rename("fresh", "renewed")
+	for name in "narrowed", "widened":
+	    os.close(os.open(name, os.O_WRONLY | os.O_CREAT, 0o600))
+	os.chmod("widened", 0o644)
+	open("fresh", "w").close(), os.rename("fresh", "rewritten")
 	for name in "asked", "retried", "saved", "claimed", "placed", *late:
 	    open(name, "w").close()
 	os.rename("spare", "moved"), os.rename("extra", "swapped")
@@ -384,16 +390,16 @@ test_expect_success 'an editor may pause after its backup, and other late files 
 	do
 		acl_is owner:cdrwa late/$name && test -k late/$name || return 1
 	done &&
-	for name in saved claimed placed swapped
+	for name in saved claimed placed swapped unwritable
 	do
 		acl_is anyone:cdrwa late/$name && test ! -k late/$name || return 1
 	done &&
-	for name in removed guarded renewed
+	for name in removed guarded rewritten narrowed widened optional
 	do
 		acl_is owner:cdrwa late/$name && test ! -k late/$name || return 1
 	done &&
 	acl_is owner:cdrwa,anyone:r late/readable && acl_is owner:cdrwa,ip:192.0.2.2:r late/crew/f &&
-	test_equal 'removed lifetime brief lifetime crew/f ACL swapped ACL' \
+	test_equal 'removed lifetime brief lifetime crew/f ACL unwritable ACL swapped ACL' \
 		"$(sed -n 's,.* /\([a-z/]*\): .*too late to keep its \([a-zA-Z]*\).*,\1 \2,p' late.log | xargs)"
 EOT
 

@@ -205,7 +205,7 @@ static bool is_backup_of(const struct predecessor *file, struct bytes path)
 	       !may_be_backup_of(file, own);
 }
 
-static void drop_lifetime(struct predecessor *file)
+void edit_drop_lifetime(struct predecessor *file)
 {
 	file->stat.ephemeral_owner = 0;
 	file->kind = (struct zk_kind){0};
@@ -218,7 +218,7 @@ static void note(struct fs *fs, struct predecessor *file, enum predecessor_fate 
 
 	file->fate = fate;
 	if (file->remover.thread == 0)
-		drop_lifetime(file);
+		edit_drop_lifetime(file);
 	if (passes_on && (file->acls.count > 0 || file->is_acl_hidden))
 		predecessors_add(&fs->names.predecessors, file, loop_now_ms(fs->loop));
 	else
@@ -300,40 +300,6 @@ static void warn_of_lateness(struct fs *fs, const struct predecessor *old, const
 	free(text);
 }
 
-/* Narrowings do not count, because the new file's mode decides those. */
-static bool is_stricter(const struct fs *fs, const struct predecessor *old,
-			const struct zk_acls *acls, const struct attrs *attrs)
-{
-	const struct attrs of_old = edit_old_attrs(old);
-	struct zk_acls before, now;
-	struct buf memory[3];
-	bool result;
-
-	for (size_t i = 0; i < 3; i++)
-		buf_init(&memory[i], SIZE_MAX); /* replies bound them */
-	before = privacy_base(&old->acls, &of_old, &memory[0]);
-	now = privacy_base(acls, attrs, &memory[1]);
-	result = identity_copy_acls(&fs->identity, &before, &memory[2]).count > 0 &&
-		 protect_allows_copy(&now, &before) && !protect_allows_copy(&before, &now);
-	for (size_t i = 0; i < 3; i++)
-		buf_release(&memory[i]);
-	return result;
-}
-
-struct predecessor *edit_find_stricter(const struct request *request, const struct node *dir,
-				       struct bytes path, const struct zk_acls *acls,
-				       const struct attrs *attrs)
-{
-	struct predecessor *old = find_pending(request, dir, path);
-
-	if (!old || edit_find(request, dir, path) || !is_stricter(request->fs, old, acls, attrs))
-		return NULL;
-	if (old->stat.ephemeral_owner)
-		warn_of_lateness(request->fs, old, "lifetime");
-	drop_lifetime(old);
-	return old;
-}
-
 void edit_warn_if_late(const struct request *request, const struct node *dir, struct bytes path,
 		       const struct zk_acls *acls, bool is_persistent)
 {
@@ -395,6 +361,54 @@ static int32_t perms_of_session(const struct fs *fs, const struct predecessor *o
 	if (old->is_writable || old->fate == PREDECESSOR_RENAMED)
 		return perms.possible;
 	return is_writing_in_doubt(fs, &old->acls) ? perms.certain : perms.possible;
+}
+
+/* Return the entries that do not name this session. */
+static struct zk_acls entries_of_others(const struct fs *fs, const struct zk_acls *acls,
+					struct buf *memory)
+{
+	struct zk_acl acl;
+	int32_t count = 0;
+
+	for (size_t at = 0; zk_acls_next(acls, &at, &acl);) {
+		if (identity_is_own(&fs->identity, &acl))
+			continue;
+		zk_acl_write(memory, &acl);
+		count++;
+	}
+	return (struct zk_acls){count, buf_bytes(memory)};
+}
+
+/* The old ACL gives others nothing that acls does not, and less than acls without its narrowing. */
+static bool is_stricter(const struct fs *fs, const struct predecessor *old,
+			const struct zk_acls *acls, const struct attrs *attrs)
+{
+	const struct attrs of_old = edit_old_attrs(old);
+	struct zk_acls before, of_others, widest;
+	struct buf memory[3];
+	bool result;
+
+	for (size_t i = 0; i < 3; i++)
+		buf_init(&memory[i], SIZE_MAX); /* replies bound them */
+	before = privacy_base(&old->acls, &of_old, &memory[0]);
+	of_others = entries_of_others(fs, &before, &memory[1]);
+	widest = privacy_base(acls, attrs, &memory[2]);
+	result = protect_allows_copy(acls, &of_others) && !protect_allows_copy(&before, &widest);
+	for (size_t i = 0; i < 3; i++)
+		buf_release(&memory[i]);
+	return result;
+}
+
+struct predecessor *edit_find_stricter(const struct request *request, const struct node *dir,
+				       struct bytes path, const struct zk_acls *acls,
+				       const struct attrs *attrs)
+{
+	struct predecessor *old = find_pending(request, dir, path);
+
+	if (!old || edit_find(request, dir, path) ||
+	    !(perms_of_session(request->fs, old) & ZK_PERM_WRITE))
+		return NULL;
+	return is_stricter(request->fs, old, acls, attrs) ? old : NULL;
 }
 
 static bool closes_public_file(const struct predecessor *old, const struct birth *birth)

@@ -41,6 +41,8 @@ struct predecessor *edit_begin_unlink(const struct request *request, const struc
 /* Return whether the file is temporary for its remover. */
 bool edit_is_temporary(const struct predecessor *file);
 
+void edit_drop_lifetime(struct predecessor *file);
+
 /* The file is gone. */
 void edit_note_unlinked(struct fs *fs, struct predecessor *file);
 void edit_note_renamed(struct fs *fs, struct predecessor *file, struct bytes to);
@@ -60,8 +62,8 @@ struct predecessor *edit_find(const struct request *request, const struct node *
 			      struct bytes path);
 
 /*
- * Return its expired predecessor, without a lifetime, if that has a stricter ACL than acls, which
- * attrs describes.
+ * Return its expired predecessor, if this session could write that, and it has a stricter ACL than
+ * acls, which attrs describes. Its lifetime is not to be passed on.
  */
 struct predecessor *edit_find_stricter(const struct request *request, const struct node *dir,
 				       struct bytes path, const struct zk_acls *acls,

@@ -359,13 +359,13 @@ static void on_defaults_known(void *data, int error)
 		error = edit_carry_over(op->fs, old, &op->birth, op->has_mode ? NULL : &op->mode);
 	else if (!error && late)
 		error = edit_carry_over(op->fs, late, &op->birth, NULL);
-	else if (!error)
-		edit_warn_if_late(op->request, op->dir, op_path(op), &op->birth.acls,
-				  !op->has_mode && !op->birth.is_ephemeral);
-	if (error)
+	if (error) {
 		op_fail(op, error);
-	else
-		make_file(op);
+		return;
+	}
+	edit_warn_if_late(op->request, op->dir, op_path(op), late ? &late->acls : &op->birth.acls,
+			  !op->has_mode && !op->birth.is_ephemeral);
+	make_file(op);
 }
 
 /* Make a file that has a znode of its own, and so may be a part of an edit. */

@@ -413,19 +413,25 @@ static void distrust_acl(struct fs *fs, struct bytes path)
 static void find_predecessor(struct renaming *renaming)
 {
 	struct predecessor *old = edit_find(renaming->request, renaming->to_dir, to_path(renaming));
-	bool is_temporary = edit_is_temporary(renaming->moved), is_edit;
+	bool is_temporary = edit_is_temporary(renaming->moved);
+	bool is_edit = old && (old->fate == PREDECESSOR_BACKED_UP || is_temporary);
+	struct predecessor *late =
+		is_temporary
+			? edit_find_stricter(renaming->request, renaming->to_dir, to_path(renaming),
+					     &renaming->acls, &renaming->attrs)
+			: NULL;
 
-	if (!old && is_temporary)
-		old = edit_find_stricter(renaming->request, renaming->to_dir, to_path(renaming),
-					 &renaming->acls, &renaming->attrs);
-	is_edit = old && (old->fate == PREDECESSOR_BACKED_UP || is_temporary);
 	if (old && !is_edit && !protect_allows(&old->acls, &renaming->acls))
 		edit_warn(renaming->fs, renaming->to,
 			  "a program has given its name to another file, which has more readers");
-	if (!old)
-		edit_warn_if_late(renaming->request, renaming->to_dir, to_path(renaming),
-				  &renaming->acls, !renaming->stat.ephemeral_owner);
-	set_replaced(renaming, is_edit ? predecessor_hold(old) : NULL);
+	edit_warn_if_late(renaming->request, renaming->to_dir, to_path(renaming),
+			  late ? &late->acls : &renaming->acls, !renaming->stat.ephemeral_owner);
+	if (late) {
+		edit_drop_lifetime(late);
+		set_replaced(renaming, predecessor_hold(late));
+	} else {
+		set_replaced(renaming, is_edit ? predecessor_hold(old) : NULL);
+	}
 }
 
 static void on_target(void *data, int32_t code, int error, struct znode *znode)
