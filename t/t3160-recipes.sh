@@ -194,7 +194,8 @@ EOT
 
 test "$TEST_SERVER" = apache ||
 test_expect_success 'backup: the archive is a snapshot' - <<\EOT
-	program a save.sh && echo before >m1/web/changing && test_when_finished 'rm bin/tar' &&
+	program a save.sh && mount_for_now other && echo before >other/web/changing &&
+	test_when_finished 'rm bin/tar' &&
 	own tar "echo after | tee $PWD/m1/web/changing $PWD/m1/web/.ephemeral/late
 		exec $(command -v tar)"' "$@"' &&
 	env PATH="$PWD/bin:$PATH" sh a/save.sh && test_equal after "$(cat m1/web/late)" &&

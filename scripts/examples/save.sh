@@ -6,7 +6,7 @@
 
 archive=$(realpath zk.tgz) && new=$(mktemp "$archive.XXXXXX") || exit
 trap 'rm -f "$new"' EXIT
-cd /zk && test -e .zkfs/status && getfattr --version >/dev/null || exit
+cd /zk && test -e .zkfs/status && sync . && getfattr --version >/dev/null || exit
 past=.zkfs/at/$(sed -n 's/^zxid //p' .zkfs/status)
 test ! -d "$past" || cd "$past" || exit
 find . -type f -perm -1000 -exec sh -c '
