@@ -11,12 +11,14 @@ test_expect_success 'a setting that differs is shown everywhere, and leaves the 
 	observers=4 &&
 	make_watched 4 &&
 	echo jute.maxbuffer=2000000 >>1/zoo.cfg &&
+	echo disabledKeeperFeatures=set_acl_if >>2/zoo.cfg &&
 	echo DigestAuthenticationProvider.digestAlg=sha-1 >>2/zoo.cfg &&
 	printf '%s\n' extendedTypesEnabled=true enforceQuota=true >>4/zoo.cfg &&
 	start_member zkfsd $members &&
 	for at in $members
 	do
 		soon_says $at "$differs" &&
+		soon_says $at "Server 2: The extension set_acl_if is off" &&
 		soon_says $at "Server 4: extendedTypesEnabled is true" &&
 		wait_for 30 "status_at $at && test \$status = 0" &&
 		grep "^Status: healthy .*, with [0-9]* warnings$" out &&

@@ -94,6 +94,8 @@ static void add_settings(struct ensemble_checkup *result, const struct config *c
 	add_boolean(result, "extendedTypesEnabled", config->extended_types);
 	add_boolean(result, "reconfigEnabled", config->reconfig_enabled);
 	add_boolean(result, "enforceQuota", config->enforce_quota);
+	add_text(result, "The extension set_acl_if",
+		 config->disabled_features & ZK_FEATURE(SET_ACL_IF) ? "off" : "on");
 	add_boolean(result, "digest.enabled", config->digest_enabled);
 	add_text(result, "skipACL", config->skip_acl ? "yes" : "no");
 	add_text(result, "DigestAuthenticationProvider.digestAlg",
