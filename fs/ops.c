@@ -301,7 +301,7 @@ static bool may_link(fuse_req_t fuse, fuse_ino_t nodeid, const char *to_name)
 	if (!copies && !fs->warned.of_link)
 		log_warn("mount", "a hard link was refused; with the option link=copy, link(2) "
 				  "copies the file: see HARD LINKS in zkfs-semantics(7)");
-	fs->warned.of_link = true;
+	fs->warned.of_link |= !copies;
 	refuse(fuse, EPERM);
 	return false;
 }
