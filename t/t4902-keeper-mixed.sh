@@ -35,6 +35,20 @@ test_expect_success 'an observer behind an Apache server offers only the reads' 
 	members="1 2 3" && hosts=$(address_of $members)
 '
 
+# zkcli has no setACLIf there.
+test_expect_success 'through an Apache follower, a setACL keeps attributes, and setAcl -D drops them' - <<\EOT
+	server_addr=$(address_of 1) && cli="$builddir/zkcli -q -server $server_addr" &&
+	$cli create /link target 'world:anyone:cdrwa,digest:zkfs=1;type=link:0:' &&
+	zk run <<-\EOF &&
+	from kazoo.security import OPEN_ACL_UNSAFE
+	zk.set_acls("/link", OPEN_ACL_UNSAFE)
+	EOF
+	$cli getAcl /link >acl && test_grep type=link acl &&
+	$cli setAcl -D /link world:anyone:cdrwa &&
+	$cli getAcl /link >acl && test_grep anyone acl && ! grep zkfs= acl &&
+	same_trees && never_a_mismatch
+EOT
+
 test_expect_success 'both read those transactions from their own logs' '
 	kill_member 1 && start_member apache 1 &&
 	kill_member 2 && start_member apache 2 &&

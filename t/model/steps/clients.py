@@ -181,6 +181,11 @@ def drop_attributes(world, path):
     old = world.tree[path]
     with world.foreign_change():
         world.znodes.zk.set_acls(world.znodes.full(path), world.znodes.acl)
+        if not world.servers.kind.is_apache:
+            expect_among(world.znodes.read()[path].entry[:4], [old[:4]],
+                         "zkfsd keeps the attributes that a setACL lacks")
+            zkcli(world, "setAcl", "-D", world.znodes.full(path),
+                  "auth::cdrwa" if world.setup.is_protected else "world:anyone:cdrwa")
         new = world.znodes.read()[path].entry
         kept = [old[:4]] * (old.kind != LINK and allow("kept attributes"))
         for mount in world.mounts:
