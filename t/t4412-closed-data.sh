@@ -9,6 +9,8 @@ zkfsd=$builddir/zkfsd
 enforce='enforce.auth.enabled=true enforce.auth.schemes=grants'
 pair='server.1=127.0.0.1:1:2 server.2=127.0.0.1:3:4'
 
+prereq_CURL () { needs_program curl; }
+
 # is_refused TEXT LINE...
 is_refused () {
 	refused_text=$1
@@ -98,13 +100,49 @@ test_expect_success 'an export has no table, says so, and Apache serves it' '
 	test_equal "[config, quota]" "$(cli apache ls /zookeeper)" && stop_server apache
 '
 
-test_expect_success 'a restore lists the rights that come back' '
-	"$zkfsd" --restore earlier server/zoo.cfg >out &&
-	test_grep "^  web1 read /a (revoked)" out && test_grep "^  web2 write /a (removed)" out &&
-	test_grep "zkcli revoke .web3." out && ! grep -e "web2 read" -e user:1234 out &&
-	test_equal 100 "$(format_of server/data)" &&
-	"$zkfsd" --restore closed server/zoo.cfg >out && test_grep "^No revoked or removed" out
+# read_table: runs the stopped server to write its rows to the file table.
+read_table () {
+	start_member zkfsd server && cli server grants >table && stop_server server
+}
+
+test_expect_success 'a restore keeps the revocations, also when it is repeated' '
+	"$zkfsd" --restore earlier server/zoo.cfg >out && read_table && mv table first &&
+	test_grep "^web1 *revoked" first && test_grep "^web3 *revoked" first &&
+	test_grep "^web2 *read */b" first && ! grep -e "^web1 *read" -e "^web2 *write" first &&
+	test_grep "kept: web1 revoked" out && test_grep "stays removed: web2 write /a" out &&
+	test_grep "^No revoked or removed" out && test_equal 100 "$(format_of server/data)" &&
+	"$zkfsd" --restore closed server/zoo.cfg && read_table && test_cmp first table
 '
+
+test_expect_success 'a grant undoes a kept revocation, also for later restores' '
+	start_member zkfsd server && cli server grant --force web1 read /a web2 write /a &&
+	"$zkfsd" --backup later server/zoo.cfg && stop_server server &&
+	"$zkfsd" --restore earlier server/zoo.cfg && read_table && test_grep "^web1 *read" table &&
+	"$zkfsd" --restore later server/zoo.cfg && read_table && test_grep "^web2 *write" table
+'
+
+test_expect_success "another server's data keeps its rows, except those of revoked names" '
+	start_member zkfsd both && cli both grant web3 read / web4 read / && stop_server both &&
+	"$zkfsd" --restore later both/zoo.cfg >out && test_grep "^  web2 write /a" out &&
+	"$zkfsd" --restore "$(echo both/data/before-restore-*)" server/zoo.cfg && read_table &&
+	test_grep "^web4 *read" table && test_grep "^web3 *revoked" table && ! grep "^web3 *read" table
+'
+
+test_expect_success 'an open backup leaves a closed server closed' '
+	mv table first && "$zkfsd" --restore open server/zoo.cfg >out &&
+	test_equal 100 "$(format_of server/data)" && read_table && test_cmp first table &&
+	test_grep "the present ones are kept" out
+'
+
+test_expect_success CURL 'a restore over HTTP keeps the revocations too' - <<\EOT
+	free_port && url=http://127.0.0.1:$ret_port/commands &&
+	printf '%s\n' admin.enableServer=true "admin.serverPort=$ret_port" >>server/zoo.cfg &&
+	set -- curl -fsS --noproxy '*' -m 60 -H 'Authorization: digest super:secret' &&
+	start_member zkfsd server && "$@" -o snapshot "$url/snapshot?streaming=true" &&
+	cli server revoke web4 && "$@" --data-binary @snapshot "$url/restore" &&
+	stop_server server && test_grep "kept: web4 revoked" server/log &&
+	read_table && test_grep "^web4 *revoked" table
+EOT
 
 test_expect_success 'without the present data it lists the whole table' '
 	rm server/data/zkfs-1/tree.* &&
@@ -113,6 +151,7 @@ test_expect_success 'without the present data it lists the whole table' '
 '
 
 test_expect_success 'it says when it opens the server, and is silent if that was open' '
+	rm server/data/zkfs-1/tree.* &&
 	"$zkfsd" --restore open server/zoo.cfg >out && test_grep "open to everybody" out &&
 	test_equal 1 "$(format_of server/data)" &&
 	"$zkfsd" --restore open server/zoo.cfg >out && ! grep -i grants out

@@ -10,6 +10,7 @@
 #include "replica/apache/progress.h"
 #include "replica/data/oversized.h"
 #include "replica/data/restore.h"
+#include "replica/data/restored_grants.h"
 #include "replica/data/wrong_tree.h"
 #include "replica/quorum/history.h"
 #include "replica/store/store.h"
@@ -473,7 +474,8 @@ static int restore_source(struct import *import, const struct apache_source *sou
 	return import_install_tree(import, source->tree, &epochs, ret_error);
 }
 
-int import_restore(const struct config *config, const char *path, struct error *ret_error)
+int import_restore(const struct config *config, const char *path, const struct tree *saved,
+		   struct buf *text, struct error *ret_error)
 {
 	struct apache_source source;
 	struct import import;
@@ -483,8 +485,10 @@ int import_restore(const struct config *config, const char *path, struct error *
 		error = import_load(&import, ret_error);
 	if (!error)
 		error = apache_source_load(path, path, config->extended_types, &source, ret_error);
-	if (!error)
+	if (!error) {
+		restored_grants_keep(source.tree, saved, true, config->initial_grants, text);
 		error = restore_source(&import, &source, ret_error);
+	}
 	import_close(&import);
 	return error;
 }

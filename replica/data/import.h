@@ -46,9 +46,11 @@ int import_install_tree(struct import *import, struct tree *tree, const struct s
 /*
  * Replace a standalone's data by a snapshot file. The server continues in an epoch well above the
  * snapshot's and its own, so clients that saw transactions after the snapshot can connect. The
- * store must be closed; a failure leaves it as it was.
+ * store must be closed; a failure leaves it as it was. `saved` and `text` are those of
+ * restored_grants_keep.
  */
-int import_restore(const struct config *config, const char *path, struct error *ret_error);
+int import_restore(const struct config *config, const char *path, const struct tree *saved,
+		   struct buf *text, struct error *ret_error);
 /* Make it durable; nothing else changes. */
 int import_accept_epoch(struct import *import, int64_t accepted_epoch, struct error *ret_error);
 void import_close(struct import *import); /* also after a failure */

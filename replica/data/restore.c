@@ -61,12 +61,15 @@ static int choose_epoch(int64_t known, int64_t epoch_min, int64_t *ret_epoch,
 
 /* ---- the tree ---- */
 
-/* Equal on every server that restores the same data, in whatever form. Never 0. */
+/*
+ * Equal on every server that restores the same data, in whatever form, and keeps the same
+ * revocations. Servers with equal digests may synchronize without a snapshot. Never 0.
+ */
 static uint64_t digest_of(const struct tree *tree)
 {
 	const uint64_t key[2] = {tree_digest(tree), (uint64_t)tree_zxid(tree)};
 
-	return siphash(key, "", 0) | 1;
+	return restored_grants_hash(tree, siphash(key, "", 0)) | 1;
 }
 
 /* Returns how many ephemerals that has removed. */
@@ -189,35 +192,38 @@ static bool is_closed(const struct store_dir *old)
 	return store_state_read(old, &state, &ignored) == 0 && state.is_closed;
 }
 
-/* Return NULL unless all of the data can be read. Otherwise it may lack a revocation. */
-static struct zk_grants *load_present_grants(const struct config *config,
-					     const struct store_dir *old)
+struct present_grants {
+	struct tree *saved; /* These two are as restored_grants_keep takes them. */
+	bool is_complete;
+};
+
+static struct present_grants load_present_grants(const struct config *config,
+						 const struct store_dir *old)
 {
 	const struct store_files own = {.data = old->data, .log = old->log, .is_locked = true};
 	struct restore_source present = {0};
-	struct zk_grants *grants = NULL;
+	struct present_grants grants = {0};
 	struct error ignored;
 
 	if (restore_source_load_own(config, &own, &present, &ignored) < 0)
-		return NULL;
-	if (!present.flaw.text[0] && present.last_zxid <= tree_zxid(present.tree))
-		grants = granted_load_table(present.tree, NULL);
+		return grants;
+	grants.saved = restored_grants_save(present.tree);
+	grants.is_complete = !present.flaw.text[0] && present.last_zxid <= tree_zxid(present.tree);
 	tree_free(present.tree);
 	return grants;
 }
 
-/* The caller frees the result. */
-static char *describe_grants(const struct config *config, bool was_closed,
-			     const struct zk_grants *present, const struct tree *tree)
+static void keep_grants(const struct config *config, const struct present_grants *present,
+			struct tree *tree, struct restore_report *report)
 {
-	struct zk_grants *restored = granted_load_table(tree, config->initial_grants);
 	struct buf text;
 
 	buf_init(&text, SIZE_MAX);
-	restored_grants_describe(&text, was_closed, present, restored);
+	restored_grants_keep(tree, present->saved, present->is_complete, config->initial_grants,
+			     &text);
 	buf_append(&text, "", 1);
-	zk_grants_unref(restored);
-	return (char *)text.data;
+	report->grants = (char *)text.data;
+	report->is_closed = granted_find_table(tree) != NULL;
 }
 
 /* ---- all of it ---- */
@@ -251,21 +257,22 @@ static int prepare(const struct config *config, const struct restore_request *re
 	int64_t known;
 	bool was_closed = is_closed(&replacement->old);
 	/* This comes first, so that only one tree is in memory at a time. */
-	struct zk_grants *present = was_closed && request->source
-					    ? load_present_grants(config, &replacement->old)
-					    : NULL;
+	struct present_grants present =
+		was_closed && request->source ? load_present_grants(config, &replacement->old)
+					      : (struct present_grants){.is_complete = !was_closed};
 	int error = load(config, request, &replacement->old, &source, ret_error);
 
-	if (!error)
-		report->grants = describe_grants(config, was_closed, present, source.tree);
-	zk_grants_unref(present);
+	if (!error) {
+		report->time_ms = data_summary_of_tree(source.tree).newest_ms;
+		report->znode_count = tree_znode_count(source.tree);
+		keep_grants(config, &present, source.tree, report);
+	}
+	tree_free(present.saved);
 	if (error)
 		return error;
 	report->zxid = tree_zxid(source.tree);
 	report->last_zxid = source.last_zxid;
 	report->flaw = source.flaw;
-	report->time_ms = data_summary_of_tree(source.tree).newest_ms;
-	report->znode_count = tree_znode_count(source.tree);
 	report->session_count = tree_session_count(source.tree);
 	known = number_max(source.epoch, zxid_epoch(tree_highest_zxid(source.tree)));
 	known = number_max(known, epoch_known_here(config, &replacement->old));

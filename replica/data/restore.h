@@ -16,6 +16,7 @@
  *  - begins RESTORE_EPOCH_MARGIN epochs above the highest that the source or this server knows.
  *    Clients refuse to go back in zxids, and a reconfig needs a higher zxid than the last;
  *  - has no session and no ephemeral, so that no client keeps a lock or a watch;
+ *  - keeps the revocations of this server's data (restored_grants.h);
  *  - has an identity (replica/quorum/identity.h), by which servers with other data stay out.
  *
  * An observer can't found an ensemble. A restore leaves it empty, and the voters supply its data.
@@ -44,6 +45,7 @@ struct restore_report {
 	char *data_aside; /* where the former data is; NULL: there was none */
 	char *log_aside;
 	char *grants; /* lines about the grants (restored_grants.h); it may be NULL */
+	bool is_closed;
 };
 
 /* dataDir and dataLogDir must exist. Release the report after a failure too. */

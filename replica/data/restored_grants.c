@@ -1,5 +1,8 @@
 #include "replica/data/restored_grants.h"
 
+#include "replica/tree/granted.h"
+#include "src/base/siphash.h"
+
 static void write_row(struct buf *text, const struct zk_grant *grant, const char *remark)
 {
 	struct bytes name = zk_grants_name_of(grant->identity);
@@ -27,6 +30,100 @@ static bool is_revoked(const struct zk_grants *grants, const struct zk_grant *gr
 	return zk_grants_rank_of(grants, grant->identity) == ZK_RIGHT_REVOKED;
 }
 
+/* ---- the table's znode ---- */
+
+static void copy_table(struct tree *tree, const struct znode *table)
+{
+	const struct tree_create create = {
+		.path = bytes_of_text(ZK_GRANTS_PATH),
+		.data = znode_data(table),
+		.acls = acl_list_acls(table->acls),
+		.parent_cversion = -1,
+		.zxid = znode_stored_stat(table).mzxid,
+		.time_ms = znode_stored_stat(table).mtime,
+	};
+
+	(void)tree_delete(tree, create.path, 0); /* An unmarked znode may have the name. */
+	(void)tree_create(tree, &create);        /* /zookeeper is always there. */
+}
+
+struct tree *restored_grants_save(const struct tree *tree)
+{
+	const struct znode *table = granted_find_table(tree);
+	struct tree *saved = table ? tree_new(false) : NULL;
+
+	if (saved)
+		copy_table(saved, table);
+	return saved;
+}
+
+/* It has the secret, which differs for each closing of an ensemble. */
+static struct bytes acl_of(const struct znode *table)
+{
+	return acl_list_acls(table->acls).encoded;
+}
+
+uint64_t restored_grants_hash(const struct tree *tree, uint64_t hash)
+{
+	const struct znode *table = granted_find_table(tree);
+
+	if (!table)
+		return hash;
+	hash = siphash((uint64_t[2]){hash}, acl_of(table).data, bytes_size(acl_of(table)));
+	return siphash((uint64_t[2]){hash, (uint64_t)znode_stored_stat(table).mzxid},
+		       znode_data(table).data, bytes_size(znode_data(table)));
+}
+
+/* ---- the rows ---- */
+
+/* Return whether the merged rows differ from the restored ones. */
+static bool merge_rows(const struct zk_grants *present, const struct zk_grants *restored,
+		       bool is_later, struct buf *rows, struct buf *text)
+{
+	const struct zk_grant *grant;
+	size_t size = text->size;
+
+	for (size_t at = 0; (grant = zk_grants_at(present, at)); at++) {
+		if (grant->right != ZK_RIGHT_REVOKED || is_revoked(restored, grant))
+			continue;
+		zk_grant_write(rows, grant);
+		buf_append_text(text, "A revocation is kept:");
+		write_row(text, grant,
+			  zk_grants_rank_of(restored, grant->identity) == ZK_RIGHT_MEMBER
+				  ? " (a voter with this name needs another certificate)"
+				  : "");
+	}
+	for (size_t at = 0; (grant = zk_grants_at(restored, at)); at++) {
+		if (is_revoked(restored, grant) || gives(present, grant) ||
+		    (!is_later && !is_revoked(present, grant))) {
+			zk_grant_write(rows, grant);
+		} else if (!is_revoked(present, grant)) {
+			buf_append_text(text, "A right stays removed:");
+			write_row(text, grant, "");
+		}
+	}
+	return text->size > size;
+}
+
+/* The table takes the zxid of the later one, with which the next restore compares its source. */
+static void merge_tables(struct tree *tree, const struct tree *saved,
+			 const struct zk_grants *present, struct buf *text)
+{
+	const struct znode *table = granted_find_table(tree), *other = granted_find_table(saved);
+	struct zk_grants *restored = granted_load_table(tree, NULL);
+	struct znode_stat stat = znode_stored_stat(table), other_stat = znode_stored_stat(other);
+	bool is_later = bytes_equal(acl_of(table), acl_of(other)) && other_stat.mzxid > stat.mzxid;
+	const struct znode_stat *last = is_later ? &other_stat : &stat;
+	struct buf rows;
+
+	buf_init(&rows, SIZE_MAX);
+	if (merge_rows(present, restored, is_later, &rows, text))
+		(void)tree_set_data(tree, bytes_of_text(ZK_GRANTS_PATH), buf_bytes(&rows),
+				    stat.version, last->mzxid, last->mtime); /* It is there. */
+	buf_release(&rows);
+	zk_grants_unref(restored);
+}
+
 static void describe_changes(struct buf *text, const struct zk_grants *present,
 			     const struct zk_grants *restored)
 {
@@ -39,7 +136,7 @@ static void describe_changes(struct buf *text, const struct zk_grants *present,
 		if (count++ == 0)
 			buf_append_text(text, "These rights come back:\n");
 		buf_append_text(text, " ");
-		write_row(text, grant, is_revoked(present, grant) ? " (revoked)" : " (removed)");
+		write_row(text, grant, "");
 	}
 	if (count == 0)
 		buf_append_text(text, "No revoked or removed right comes back.\n");
@@ -50,9 +147,6 @@ static void describe_changes(struct buf *text, const struct zk_grants *present,
 			buf_append_text(text, "A grant is lost; repeat it: zkcli grant");
 			write_row(text, grant, "");
 		}
-		if (grant->right == ZK_RIGHT_REVOKED && !is_revoked(restored, grant))
-			buf_printf(text, "A revocation is lost; repeat it: zkcli revoke '%.*s'\n",
-				   (int)bytes_size(name), (const char *)name.data);
 		if (grant->right == ZK_RIGHT_MEMBER && !is_revoked(present, grant) &&
 		    is_revoked(restored, grant))
 			buf_printf(
@@ -64,12 +158,21 @@ static void describe_changes(struct buf *text, const struct zk_grants *present,
 	}
 }
 
-void restored_grants_describe(struct buf *text, bool was_closed, const struct zk_grants *present,
-			      const struct zk_grants *restored)
+void restored_grants_keep(struct tree *tree, const struct tree *saved, bool is_complete,
+			  struct zk_grants *initial, struct buf *text)
 {
+	struct zk_grants *present = saved ? granted_load_table(saved, NULL) : NULL, *restored;
 	const struct zk_grant *grant;
 
-	if (restored && present) {
+	if (saved && granted_find_table(tree)) {
+		merge_tables(tree, saved, present, text);
+	} else if (saved) {
+		copy_table(tree, granted_find_table(saved));
+		buf_append_text(text,
+				"The restored data has no grants, so the present ones are kept.\n");
+	}
+	restored = granted_load_table(tree, initial);
+	if (present && is_complete) {
 		describe_changes(text, present, restored);
 	} else if (restored) {
 		buf_append_text(text, "These grants apply now. Repeat any later revocation:\n");
@@ -77,9 +180,11 @@ void restored_grants_describe(struct buf *text, bool was_closed, const struct zk
 			buf_append_text(text, " ");
 			write_row(text, grant, "");
 		}
-	} else if (was_closed) {
+	} else if (!is_complete) {
 		buf_append_text(text, "The restored data has no grants, unlike the data that it "
 				      "replaces: it is open to everybody. zkcli grants -enforce "
 				      "closes it.\n");
 	}
+	zk_grants_unref(restored);
+	zk_grants_unref(present);
 }

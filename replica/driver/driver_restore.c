@@ -13,7 +13,6 @@
 #include "replica/driver/driver_repair.h"
 #include "replica/driver/driver_store.h"
 #include "replica/store/data_dir.h"
-#include "replica/tree/granted.h"
 #include "src/base/assert.h"
 #include "src/base/log.h"
 #include "src/base/mem.h"
@@ -52,31 +51,28 @@ static int open_data(struct driver *driver, struct error *ret_error)
 	return 0;
 }
 
-static struct zk_grants *load_grants(struct driver *driver)
+static int replace_data(struct driver *driver, const char *path, struct error *ret_error)
 {
-	return granted_load_table(replica_tree(driver->replica), driver->config->initial_grants);
-}
-
-static void log_grants(struct driver *driver, const struct zk_grants *before)
-{
-	struct zk_grants *restored = load_grants(driver);
+	struct tree *saved = restored_grants_save(replica_tree(driver->replica));
 	struct buf text;
 	char *lines, *rest;
+	int error;
 
+	close_data(driver);
 	buf_init(&text, SIZE_MAX);
-	restored_grants_describe(&text, before, before, restored);
+	error = import_restore(driver->config, path, saved, &text, ret_error);
 	lines = bytes_dup(buf_bytes(&text));
-	for (char *at = lines, *line; (line = strtok_r(at, "\n", &rest)); at = NULL)
+	for (char *at = lines, *line; !error && (line = strtok_r(at, "\n", &rest)); at = NULL)
 		log_warn("node", "%s", line);
 	free(lines);
 	buf_release(&text);
-	zk_grants_unref(restored);
+	tree_free(saved);
+	return error;
 }
 
 int driver_restore(struct driver *driver, const char *path, struct error *ret_error)
 {
 	msec_t began_ms = msec_monotonic();
-	struct zk_grants *before;
 	struct error why;
 	int error;
 
@@ -86,18 +82,12 @@ int driver_restore(struct driver *driver, const char *path, struct error *ret_er
 	if (driver_is_repairing(driver))
 		return error_set(ret_error, -EBUSY, "this server is repairing its data: try again");
 	log_warn("node", "restoring a snapshot, which replaces this server's data");
-	before = load_grants(driver);
-	close_data(driver);
-	error = import_restore(driver->config, path, ret_error);
+	error = replace_data(driver, path, ret_error);
 	if (open_data(driver, &why) < 0) {
-		zk_grants_unref(before);
 		/* The store has the one or the other, and the next start will find it. */
 		driver_fail(driver, "node", why.text);
 		return error_set(ret_error, -EIO, "the data can't be opened again");
 	}
-	if (!error)
-		log_grants(driver, before);
-	zk_grants_unref(before);
 	driver_pump(driver);
 	metrics_observe(driver->metrics, METRIC_RESTORE_TIME, msec_monotonic() - began_ms);
 	log_info("node", "continuing with %s data", error ? "its old" : "the snapshot's");

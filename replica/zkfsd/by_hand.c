@@ -369,6 +369,9 @@ static void say_restored(const struct config *config, const char *source,
 		printf("Start all voters, in any order. Every other server, observers included, "
 		       "must be empty%s.\n",
 		       source ? " or restored from the same source" : "");
+	if (config_is_ensemble(config) && source && report->is_closed)
+		printf("Restored voters must also keep the same revocations. If they refuse each "
+		       "other, keep one that has listed the most, and empty the others.\n");
 	if (config->has_members_in_data_dir)
 		printf("The members are in %s. Each empty server needs the same lines, in zoo.cfg "
 		       "or "
