@@ -37,6 +37,11 @@ start_http () {
 		DigestAuthenticationProvider.superDigest=super:D/InIHSb7yEEbrWz8b9l71RjZJU=
 }
 
+start_closed () {
+	start_standalone "$@" enforce.auth.enabled=true enforce.auth.schemes=grants \
+		"grants.initial=boss admin digest:web:9qU9tQe8l2PMWxbZjcn+dJpB0j0= register /"
+}
+
 start_follower () {
 	entry=1 logger=1 members='1 2'
 	configure "$@" && start_member zkfsd 1 2 && test_equal 2 "$(leader)"
@@ -85,6 +90,7 @@ multi_read_parts|standalone|multiRead.maxOps=3|WARN.* $peer: .* 3 parts .multiRe
 multi_read_size|standalone|multiRead.maxResponseBytes=20|WARN.* $peer: .* 20 bytes .multiRead.maxResponseBytes.* $session opcode=22
 quota|leader|enforceQuota=true|WARN.* $host: .*enforceQuota.* $session .* path="/q/more"
 memory|leader|memoryLimitMb=32|WARN.* $host: .* 16 MiB .*memoryLimitMb.* $session .* path="/n"
+register_memory|closed|memoryLimitMb=32|WARN.* $peer: .*right register.* client="digest:web:HASH" $session .* path="/n"
 session_memory|standalone|memoryLimitMb=4|WARN.* $peer: refused: .*memoryLimitMb
 reply_size|standalone||WARN.* $peer: closed: .*clientMemoryLimitMb.* $session opcode=22 .* path="/big"
 unread_replies|standalone|clientMemoryLimitMb=1024 history.retain=0|WARN.* $peer: closed: .* 268435456 bytes .* $session

@@ -76,6 +76,10 @@ static const struct {
 		 "request refused: it would exceed a hard quota (zkcli setquota, enforceQuota)"},
 	[LIMIT_MEMORY] = {"memory", "request refused: the tree would take more than # MiB of "
 				    "memory (zkcli top, memoryLimitMb)"},
+	[LIMIT_REGISTER_MEMORY] =
+		{"register_memory",
+		 "request refused: ephemeral znodes have used up the "
+		 "memory for the right register (zkcli top, zkcli revoke, memoryLimitMb)"},
 	[LIMIT_SESSION_MEMORY] = {"session_memory",
 				  "refused: no memory is left for another session (memoryLimitMb)"},
 	[LIMIT_REPLY_SIZE] = {"reply_size",
@@ -163,6 +167,11 @@ void limit_describe(const struct limit_hit *hit, struct buf *text)
 		buf_printf(text, "; ClickHouse avoids this limit with disabledKeeperFeatures=%s",
 			   hit->feature);
 	buf_printf(text, "; limit=%s", limit_name(hit->limit));
+	if (bytes_size(hit->name) > 0) {
+		buf_append_text(text, " client=\"");
+		append_escaped(text, hit->name, PATH_SHOWN_MAX);
+		buf_append_text(text, "\"");
+	}
 	if (hit->session_id != 0)
 		buf_printf(text, " session=0x%" PRIx64, (uint64_t)hit->session_id);
 	if (hit->has_opcode)

@@ -38,6 +38,7 @@ enum limit {
 	LIMIT_MULTI_READ_SIZE,
 	LIMIT_QUOTA,
 	LIMIT_MEMORY,
+	LIMIT_REGISTER_MEMORY,
 	LIMIT_SESSION_MEMORY,
 	LIMIT_REPLY_SIZE,
 	LIMIT_UNREAD_REPLIES,
@@ -73,6 +74,7 @@ struct limit_hit {
 	uint64_t max;        /* The limit has this value, in the unit of its sentence. */
 	uint64_t connection; /* The driver finds the address and the session of this connection. */
 	struct bytes address;
+	struct bytes name; /* the client's, in the grants */
 	int64_t session_id;
 	bool has_opcode;
 	int32_t opcode;

@@ -150,8 +150,8 @@ static int rate_identity(const struct server *server, const struct auth_id *id)
 	return bytes_equal_text(id->scheme, "user") ? 1 : 2;
 }
 
-/* Return the identity to give the grant to, or null. A password's hash is not for the log. */
-static struct bytes name_client(const struct server *server, const struct auth_ids *ids,
+/* A password's hash is not for the log. */
+struct bytes grants_name_client(const struct server *server, const struct auth_ids *ids,
 				struct buf *identity)
 {
 	struct auth_id id, best = {0};
@@ -182,7 +182,7 @@ static void describe_missing(const struct server *server, const struct auth_ids 
 	struct buf identity;
 
 	buf_init(&identity, SIZE_MAX);
-	name = name_client(server, ids, &identity);
+	name = grants_name_client(server, ids, &identity);
 	if (missing.right == ZK_RIGHT_PASS)
 		missing.right = ZK_RIGHT_READ;
 	if (zk_path_is_system(path) &&

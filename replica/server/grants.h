@@ -29,6 +29,9 @@ bool grants_review(const struct server *server, struct connection *connection);
 bool grants_note_applied(struct server *server, const struct txn *txn);
 void grants_close_outdated(struct server *server);
 
+/* Return the client's name for the log, which is in `identity`, or null. There must be a table. */
+struct bytes grants_name_client(const struct server *server, const struct auth_ids *ids,
+				struct buf *identity);
 /* Tell the administrator which grant a client lacks. The path may be anything. */
 void grants_log_missing(struct server *server, const struct auth_ids *ids, struct zk_grant missing);
 /* Do that for a connection, and return NOAUTH. */

@@ -1,5 +1,6 @@
 #include "replica/server/limiting.h"
 
+#include "replica/server/grants.h"
 #include "replica/tree/request.h"
 
 enum { REQUEST_HEADER_SIZE = 8 };
@@ -67,13 +68,19 @@ void limiting_report_prepared(const struct server *server, const struct prep *pr
 		[PREP_LIMIT_QUOTA] = {.limit = LIMIT_QUOTA},
 		[PREP_LIMIT_MEMORY] = {.limit = LIMIT_MEMORY,
 				       .max = (uint64_t)prep->config.capacity.bulk_size_max >> 20},
+		[PREP_LIMIT_REGISTER] = {.limit = LIMIT_REGISTER_MEMORY},
 	};
 	struct limit_hit hit = hits[prep->limit];
+	struct buf identity;
 
+	buf_init(&identity, SIZE_MAX);
+	if (prep->limit == PREP_LIMIT_REGISTER && server->grants.table)
+		hit.name = grants_name_client(server, &request->ids, &identity);
 	hit.connection = connection ? connection->id : 0;
 	hit.address = auth_ids_address(&request->ids);
 	hit.session_id = request->session_id;
 	hit.path = prep->limit_path;
 	describe_request(&hit, request->opcode, request->body);
 	metrics_report_limit(server->config.metrics, &hit);
+	buf_release(&identity);
 }

@@ -1,11 +1,16 @@
 #include "replica/tree/growth.h"
 
+#include "src/base/number.h"
+
 enum {
 	MINOR_SIZE_MAX = 512,
 	LOCK_SIZE_MAX = 4096,
 	LOCK_PATHS_SIZE_MAX = 8192,
 	/* The limit of a kind exceeds the previous one by about this share of the capacity. */
 	STEP_SHARE = 160,
+	MODEST_CHARGE_MAX = 32768,
+	/* Registrants may have this share of the capacity even in a tree that is nearly full. */
+	REGISTER_SHARE = 16,
 };
 
 enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_size)
@@ -17,6 +22,22 @@ enum growth_kind growth_kind_of(const struct growth *growth, size_t ephemeral_si
 	if (growth->size > LOCK_SIZE_MAX || ephemeral_size > LOCK_PATHS_SIZE_MAX)
 		return GROWTH_EPHEMERAL;
 	return GROWTH_LOCK;
+}
+
+void growth_move_charge(struct growth_charges *charges, int64_t from, int64_t to)
+{
+	charges->all += to - from;
+	charges->modest +=
+		(to <= MODEST_CHARGE_MAX ? to : 0) - (from <= MODEST_CHARGE_MAX ? from : 0);
+}
+
+bool growth_may_register(const struct growth_charges *charges, int64_t charge, int64_t free_size,
+			 int64_t capacity_size)
+{
+	int64_t share = number_max(free_size, capacity_size / REGISTER_SHARE);
+
+	return charges->all <= share ||
+	       (charge <= MODEST_CHARGE_MAX && charges->modest <= share / 2);
 }
 
 int64_t growth_limit(const struct ensemble_capacity *capacity, enum growth_kind kind)

@@ -23,7 +23,29 @@ struct growth {
 	int64_t size;
 	int64_t persistent_count; /* It excludes containers and the znodes below /zookeeper. */
 	int64_t ephemeral_count;
+	int64_t charge; /* of ephemerals; see growth_charges */
 };
+
+/*
+ * These sums bound what clients add by the right `register`. The charge of an ephemeral is its
+ * footprint, with its ACL as if no other znode shared that. A session does not store its client's
+ * name, so the ephemerals of all clients count.
+ */
+struct growth_charges {
+	int64_t all;
+	int64_t modest; /* that of the sessions which have little */
+};
+
+/* A session's charge has changed. */
+void growth_move_charge(struct growth_charges *charges, int64_t from, int64_t to);
+
+/*
+ * Return whether a registrant may bring its session to that charge, which the sums include. It
+ * leaves free_size bytes to the writers. Once a leak has reached the limit, modest sessions still
+ * have a share of their own.
+ */
+bool growth_may_register(const struct growth_charges *charges, int64_t charge, int64_t free_size,
+			 int64_t capacity_size);
 
 /* The writes that a leader refuses now for lack of memory. Each scope includes the earlier ones. */
 enum growth_refusal_scope {

@@ -176,15 +176,32 @@ static bool is_ephemeral(const struct overlay *overlay, const struct overlay_zno
 	       ZNODE_EPHEMERAL;
 }
 
+static void add_charge(struct overlay *overlay, struct session *session, int64_t charge)
+{
+	growth_move_charge(&overlay->charges, session->charge, session->charge + charge);
+	session->charge += charge;
+}
+
+/* The path counts twice, because it has the name. */
+static int64_t charge_of(const struct overlay_znode *znode, size_t path_size)
+{
+	return (int64_t)(FOOTPRINT_ZNODE +
+			 footprint_extra(&znode->stat, path_size, znode->data_size) + path_size +
+			 znode->data_size + footprint_of_acls(1, znode->acls->size));
+}
+
 /* The entry's session gains an ephemeral, and its size in a closeSession; with sign -1 it loses it.
  */
 static void count_ephemeral(struct overlay *overlay, struct overlay_entry *entry, int sign)
 {
 	struct session *session = session_find(overlay->tracker, entry->znode.stat.ephemeral_owner);
 	size_t size = sizeof(int32_t) + entry->path_size;
+	int64_t charge = sign * charge_of(&entry->znode, entry->path_size);
 
 	if (!session)
 		return;
+	overlay->growth.charge += charge;
+	add_charge(overlay, session, charge);
 	list_remove(&entry->by_owner);
 	if (sign < 0) {
 		session->ephemeral_size -= size;
@@ -414,5 +431,29 @@ void overlay_visit_ephemerals(const struct overlay *overlay, session_id_t sessio
 
 		if (!tree_owns(applied, path))
 			visit(data, path);
+	}
+}
+
+static void charge_ephemeral(void *data, struct bytes path)
+{
+	struct overlay *overlay = data;
+	struct overlay_znode znode;
+
+	if (overlay_look(overlay, path, &znode) && is_ephemeral(overlay, &znode))
+		add_charge(overlay, session_find(overlay->tracker, znode.stat.ephemeral_owner),
+			   charge_of(&znode, bytes_size(path)));
+}
+
+void overlay_count_charges(struct overlay *overlay)
+{
+	if (overlay->has_charges)
+		return;
+	overlay->has_charges = true;
+	overlay->charges = (struct growth_charges){0};
+	map_for_each (&overlay->tracker->sessions, at) {
+		struct session *session = map_item(at, struct session, entry);
+
+		session->charge = 0;
+		overlay_visit_ephemerals(overlay, session->id, charge_ephemeral, overlay);
 	}
 }

@@ -44,7 +44,9 @@ struct overlay {
 	struct list by_zxid;
 	struct spool spool; /* the entries' memory */
 	uint64_t digest;
-	struct growth growth; /* The znodes have grown by this since overlay_begin. */
+	struct growth growth;          /* The znodes have grown by this since overlay_begin. */
+	struct growth_charges charges; /* They are valid if has_charges. */
+	bool has_charges;
 	/* What to undo: the states before each change since overlay_begin. */
 	struct overlay_undo *undos;
 	size_t undo_count;
@@ -89,5 +91,8 @@ void overlay_applied(struct overlay *overlay, zxid_t zxid);
 typedef void overlay_path_fn(void *data, struct bytes path);
 void overlay_visit_ephemerals(const struct overlay *overlay, session_id_t session_id,
 			      overlay_path_fn *visit, void *data);
+
+/* Make the charges valid from now on. The first call visits all ephemerals. */
+void overlay_count_charges(struct overlay *overlay);
 
 #endif

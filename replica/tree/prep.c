@@ -142,10 +142,29 @@ static bool has_memory_for_request(const struct prep *prep, const struct prep_re
 			  size);
 }
 
+/* Charges overstate shared ACLs, so they matter only once the tree is half full. */
+static bool is_within_share(struct prep *prep, const struct prep_request *request)
+{
+	int64_t capacity_size = prep->config.capacity.bulk_size_max, free_size;
+	const struct session *session;
+
+	if (!prep->only_registers || (prep->overlay.growth.charge <= 0 && !has_grown(prep)))
+		return true;
+	free_size = prep_free_size(prep) - prep->overlay.growth.size;
+	session = session_find(prep->tracker, request->session_id);
+	if (!session || free_size >= capacity_size / 2)
+		return true;
+	overlay_count_charges(&prep->overlay);
+	return growth_may_register(&prep->overlay.charges, session->charge, free_size,
+				   capacity_size);
+}
+
 static enum zk_code check_memory(struct prep *prep, const struct prep_request *request)
 {
 	int64_t size;
 
+	if (!is_within_share(prep, request))
+		return prep_refuse_at(prep, PREP_LIMIT_REGISTER, BYTES_NULL, ZK_QUOTAEXCEEDED);
 	if (has_memory_for_request(prep, request))
 		return ZK_OK;
 	size = prep->overlay.growth.size + added_acls_size(prep);
@@ -411,6 +430,8 @@ static enum zk_code check_dry_run(struct prep *prep, const struct prep_request *
 {
 	if (operation->opcode != ZK_OP_CHECK)
 		return ZK_OK;
+	if (operation->path_version.version == ZK_VERSION_TRIAL && !is_within_share(prep, request))
+		return ZK_QUOTAEXCEEDED;
 	if (operation->path_version.version == ZK_VERSION_TRIAL)
 		return has_memory_for_request(prep, request) ? ZK_OK : ZK_SYSTEMERROR;
 	return operation->path_version.version == ZK_VERSION_DRY_RUN ? check_memory(prep, request)
@@ -537,7 +558,7 @@ int prep_request(struct prep *prep, const struct prep_request *request, struct b
 	prep_find_granted(prep, request);
 	prep->missing.right = ZK_RIGHT_NONE;
 	prep->limit = PREP_LIMIT_NONE;
-	prep->has_reason = false;
+	prep->has_reason = prep->only_registers = false;
 	prep->checked_size = prep->walked_size = 0;
 	end_removals(prep);
 	overlay_begin(&prep->overlay);

@@ -95,6 +95,7 @@ enum prep_limit {
 	PREP_LIMIT_ACL_CHECKS,
 	PREP_LIMIT_QUOTA,
 	PREP_LIMIT_MEMORY,
+	PREP_LIMIT_REGISTER,
 };
 
 struct prep {
@@ -129,8 +130,9 @@ struct prep {
 	struct zk_grants *grants; /* the table after the last proposal; or NULL */
 	struct zk_grants *next_grants; /* The request at hand stores this one. */
 	struct granted granted;        /* to the request at hand */
-	struct buf granted_ids;        /* for which that was looked up; or empty */
-	zxid_t reconfig_zxid; /* the last one proposed: there is no other until it is applied */
+	bool only_registers;    /* A part of that request has no more than the right `register`. */
+	struct buf granted_ids; /* for which that was looked up; or empty */
+	zxid_t reconfig_zxid;   /* the last one proposed: there is no other until it is applied */
 };
 
 /* Tree and tracker must outlive prep; the tracker must know the tree's sessions. */

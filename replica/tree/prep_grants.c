@@ -132,6 +132,8 @@ enum zk_code prep_check_grant(struct prep *prep, const struct prep_request *requ
 		return ZK_OK;
 	need = need_of(operation);
 	right = granted_for(&prep->granted, need.path, need.right);
+	if (right == ZK_RIGHT_REGISTER && need.right >= ZK_RIGHT_REGISTER)
+		prep->only_registers |= granted_at(&prep->granted, need.path) == ZK_RIGHT_REGISTER;
 	if (right >= need.right || needs_less(prep, request, operation, need.path, right))
 		return ZK_OK;
 	code = prep_check_session(prep, request);

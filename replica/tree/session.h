@@ -47,6 +47,7 @@ struct session {
 	/* What its ephemerals' paths take in a closeSession, proposed creates and deletes counted.
 	 */
 	size_t ephemeral_size;
+	int64_t charge;                  /* of its ephemerals; valid after overlay_count_charges */
 	struct list proposed_ephemerals; /* what the overlay knows of them (tree/overlay.h) */
 };
 

@@ -234,6 +234,12 @@ def hit_memory():
     wait_until(lambda: client.call(create(b"/n", bytes(MB // 4), 2)) == -1)
 
 
+def hit_register_memory():
+    client = session()
+    client.do(add_auth(b"web:test"))
+    wait_until(lambda: client.call(create(b"/n", bytes(MB // 4), 3)) == -125)
+
+
 def hit_session_memory():
     try:
         [session() for _ in range(500)]
