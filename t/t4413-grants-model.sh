@@ -36,6 +36,7 @@ test_expect_success 'after the leader is killed' '
 '
 
 test_expect_success 'on a member that got the table in a snapshot' '
+	wait_for 60 "tree_is_written $(leader)" &&
 	rm -r "$old/data/zkfs-1" && start_member zkfsd "$old" &&
 	test_grep "is sent a snapshot" "$(leader)/log" &&
 	play "$old"
