@@ -18,9 +18,9 @@
  * (fs/inode/predecessor.h), so `rm f; echo x >f` creates an unrelated file.
  *
  * A predecessor expires after seconds. But emacs can ask its user for an encoding after it has
- * renamed f to f~, so the first new file after such a backup may come up to a day later. For as long,
- * any predecessor passes on an ACL that only takes permissions away from the default one. Another
- * ACL could bring back an entry that has been removed from the whole tree meanwhile.
+ * renamed f to f~, so the first new file after such a backup may come up to a day later.
+ * For as long, any predecessor passes on an ACL that only takes permissions away from others.
+ * Another ACL could bring back an entry that has been removed from the whole tree meanwhile.
  *
  * A file is "temporary" for the process that has created it, while it has the default ACL and
  * lifetime. Nobody has chosen those, so such a file passes nothing on.
