@@ -361,9 +361,11 @@ void overlay_begin(struct overlay *overlay)
 static void undo(struct overlay *overlay, const struct overlay_undo *last)
 {
 	struct overlay_entry *entry = last->entry;
+	struct overlay_znode undone = entry->znode;
+	bool existed = entry->exists;
 
-	put_acls(overlay, entry->exists, &entry->znode);
-	move_to(overlay, entry, last->exists, &last->znode);
+	move_to(overlay, entry, last->exists, &last->znode); /* It reads the old ACL. */
+	put_acls(overlay, existed, &undone);
 	entry->zxid = last->zxid;
 	/* An older entry keeps its new place: it goes a little later than it could. */
 	if (last->was_added)

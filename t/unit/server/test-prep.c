@@ -33,9 +33,21 @@ static void random_path(struct pair *pair, char path[PATH_SIZE_MAX])
 	}
 }
 
+/* The tree usually lacks a rare ACL, so the rollback of a multi frees it. */
 static struct zk_acls random_acls(struct pair *pair)
 {
-	return prng_below(&pair->prng, 8) == 0 ? zk_acls_read_only() : zk_acls_open();
+	static uint8_t rare[] = "\0\0\0\37\0\0\0\5world\0\0\0\6anyone";
+
+	switch (prng_below(&pair->prng, 16)) {
+	case 0:
+		rare[2] = (uint8_t)prng_below(&pair->prng, 256); /* permissions without a meaning */
+		return (struct zk_acls){1, bytes_of(rare, sizeof(rare) - 1)};
+	case 1:
+	case 2:
+		return zk_acls_read_only();
+	default:
+		return zk_acls_open();
+	}
 }
 
 static int32_t random_version(struct pair *pair)
