@@ -128,6 +128,17 @@ test_expect_success "another server's data keeps its rows, except those of revok
 	test_grep "^web4 *read" table && test_grep "^web3 *revoked" table && ! grep "^web3 *read" table
 '
 
+test_expect_success 'a replaced administrator stays, and a newer backup can follow' '
+	start_member zkfsd server && cli server grant first admin &&
+	"$zkfsd" --backup monday server/zoo.cfg && cli server grant web5 read /a &&
+	"$zkfsd" --backup thursday server/zoo.cfg &&
+	cli server grant second admin && cli server revoke first && stop_server server &&
+	"$zkfsd" --restore monday server/zoo.cfg && read_table && ! grep ^web5 table &&
+	test_grep "^first *revoked" table && test_grep "^second *admin" table &&
+	"$zkfsd" --restore thursday server/zoo.cfg && read_table && test_grep "^web5 *read" table &&
+	test_grep "^first *revoked" table && test_grep "^second *admin" table
+'
+
 test_expect_success 'an open backup leaves a closed server closed' '
 	mv table first && "$zkfsd" --restore open server/zoo.cfg >out &&
 	test_equal 100 "$(format_of server/data)" && read_table && test_cmp first table &&

@@ -223,7 +223,7 @@ static void keep_grants(const struct config *config, const struct present_grants
 			     &text);
 	buf_append(&text, "", 1);
 	report->grants = (char *)text.data;
-	report->is_closed = granted_find_table(tree) != NULL;
+	report->is_closed = granted_find_table(tree) || config->initial_grants;
 }
 
 /* ---- all of it ---- */

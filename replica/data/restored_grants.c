@@ -76,12 +76,29 @@ uint64_t restored_grants_hash(const struct tree *tree, uint64_t hash)
 
 /* ---- the rows ---- */
 
+/* The administrators that replaced a removed one must stay, or there may be none. */
+static void keep_admins(const struct zk_grants *present, const struct zk_grants *restored,
+			struct buf *rows, struct buf *text)
+{
+	const struct zk_grant *grant;
+
+	for (size_t at = 0; (grant = zk_grants_at(present, at)); at++) {
+		if (grant->right != ZK_RIGHT_ADMIN || gives(restored, grant) ||
+		    is_revoked(restored, grant))
+			continue;
+		zk_grant_write(rows, grant);
+		buf_append_text(text, "An administrator is kept:");
+		write_row(text, grant, "");
+	}
+}
+
 /* Return whether the merged rows differ from the restored ones. */
 static bool merge_rows(const struct zk_grants *present, const struct zk_grants *restored,
 		       bool is_later, struct buf *rows, struct buf *text)
 {
 	const struct zk_grant *grant;
 	size_t size = text->size;
+	bool drops_admin = false;
 
 	for (size_t at = 0; (grant = zk_grants_at(present, at)); at++) {
 		if (grant->right != ZK_RIGHT_REVOKED || is_revoked(restored, grant))
@@ -97,29 +114,33 @@ static bool merge_rows(const struct zk_grants *present, const struct zk_grants *
 		if (is_revoked(restored, grant) || gives(present, grant) ||
 		    (!is_later && !is_revoked(present, grant))) {
 			zk_grant_write(rows, grant);
-		} else if (!is_revoked(present, grant)) {
+			continue;
+		}
+		drops_admin |= grant->right == ZK_RIGHT_ADMIN;
+		if (!is_revoked(present, grant)) {
 			buf_append_text(text, "A right stays removed:");
 			write_row(text, grant, "");
 		}
 	}
+	if (drops_admin)
+		keep_admins(present, restored, rows, text);
 	return text->size > size;
 }
 
-/* The table takes the zxid of the later one, with which the next restore compares its source. */
+/* The table keeps its zxid, so a restore of a newer backup can follow, and brings its grants. */
 static void merge_tables(struct tree *tree, const struct tree *saved,
 			 const struct zk_grants *present, struct buf *text)
 {
 	const struct znode *table = granted_find_table(tree), *other = granted_find_table(saved);
 	struct zk_grants *restored = granted_load_table(tree, NULL);
 	struct znode_stat stat = znode_stored_stat(table), other_stat = znode_stored_stat(other);
-	bool is_later = bytes_equal(acl_of(table), acl_of(other)) && other_stat.mzxid > stat.mzxid;
-	const struct znode_stat *last = is_later ? &other_stat : &stat;
+	bool is_later = bytes_equal(acl_of(table), acl_of(other)) && other_stat.mzxid >= stat.mzxid;
 	struct buf rows;
 
 	buf_init(&rows, SIZE_MAX);
 	if (merge_rows(present, restored, is_later, &rows, text))
 		(void)tree_set_data(tree, bytes_of_text(ZK_GRANTS_PATH), buf_bytes(&rows),
-				    stat.version, last->mzxid, last->mtime); /* It is there. */
+				    stat.version, stat.mzxid, stat.mtime); /* It is there. */
 	buf_release(&rows);
 	zk_grants_unref(restored);
 }

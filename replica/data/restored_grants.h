@@ -10,6 +10,7 @@
  *
  *  - A revoked name stays revoked, also in the data of another ensemble.
  *  - A removed row stays removed, if the present table is a later state of the restored one.
+ *  - If that removes an administrator, the present administrators stay.
  *  - Data without a table gets the present one, so a closed ensemble stays closed.
  *
  * A second restore of the same source gives the same table.

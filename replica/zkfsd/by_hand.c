@@ -370,8 +370,10 @@ static void say_restored(const struct config *config, const char *source,
 		       "must be empty%s.\n",
 		       source ? " or restored from the same source" : "");
 	if (config_is_ensemble(config) && source && report->is_closed)
-		printf("Restored voters must also keep the same revocations. If they refuse each "
-		       "other, keep one that has listed the most, and empty the others.\n");
+		printf("Restored voters must also keep the same revocations, so leave a server "
+		       "empty that had lost its data. If voters refuse each other, keep one that "
+		       "has "
+		       "listed the most, and empty the others.\n");
 	if (config->has_members_in_data_dir)
 		printf("The members are in %s. Each empty server needs the same lines, in zoo.cfg "
 		       "or "
