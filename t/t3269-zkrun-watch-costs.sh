@@ -48,11 +48,12 @@ runs_after () {
 	"$@" && wait_for 20 "test \$(run_count) -gt $runs_before"
 }
 
-# set_acl PATH PERMISSIONS: for everybody, by a client that is no mount.
+# set_acl PATH PERMISSIONS [ATTRIBUTES]: for everybody, by a client that is no mount.
 set_acl () {
-	zk run "$1" "$2" <<-\EOF
-	from kazoo.security import ACL, ANYONE_ID_UNSAFE
-	zk.set_acls(args[0], [ACL(int(args[1]), ANYONE_ID_UNSAFE)])
+	zk run "$@" <<-\EOF
+	from kazoo.security import ACL, ANYONE_ID_UNSAFE, Id
+	entries = [ACL(0, Id("digest", text + ":0")) for text in args[2:]]
+	zk.set_acls(args[0], [ACL(int(args[1]), ANYONE_ID_UNSAFE), *entries])
 	EOF
 }
 all=31 no_read=30
@@ -165,7 +166,7 @@ create_unreadable () {
 
 test_expect_success 'what the mount learns without an event is found without a walk' - <<\EOT
 	chmod 755 other/t/6/6 && watch_tree rw &&
-	runs_after eval "set_acl /t/6/6 $all && sync m && stat m/t/6/6" &&
+	runs_after eval "set_acl /t/6/6 $all zkfs=1 && sync m && stat m/t/6/6" &&
 	runs_after eval 'create_unreadable /t/6/secret && sync m && stat m/t/6'
 EOT
 
@@ -173,7 +174,7 @@ if test "$TEST_SERVER" = zkfsd
 then
 	test_expect_success 'zkfsd is asked about what no event reports' - <<-\EOT
 		chmod 755 other/t/6/7 && watch_tree timeout=2 &&
-		runs_after set_acl /t/6/7 $all && runs_after create_unreadable /t/7/secret
+		runs_after set_acl /t/6/7 $all zkfs=1 && runs_after create_unreadable /t/7/secret
 	EOT
 fi
 
@@ -186,7 +187,7 @@ test_expect_success 'a periodic walk finds what no server reports' - <<\EOT
 	mkdir -p other/small/d && echo 1 | tee other/small/poke other/small/d/f &&
 	chmod 755 other/small/d/f &&
 	watch_tree timeout=2,watch=nodes small &&
-	runs_after set_acl /small/d/f $all && runs_after create_unreadable /small/d/secret
+	runs_after set_acl /small/d/f $all zkfs=1 && runs_after create_unreadable /small/d/secret
 EOT
 
 test_expect_success 'a change is found below a bind mount of another directory' - <<\EOT
