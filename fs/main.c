@@ -22,6 +22,7 @@
 #include "fs/mount_flags.h"
 #include "fs/server/child.h"
 #include "fs/session/secure.h"
+#include "src/base/daemon.h"
 #include "src/base/inherited.h"
 #include "src/base/log.h"
 #include "src/base/workdir.h"
@@ -90,6 +91,8 @@ static int run(const struct fs_options *options)
 	/* A node in the background has no terminal to lose, and its ensemble needs its server. */
 	if (!options->foreground) /* The call cannot fail. */
 		(void)signal(SIGHUP, options->source_kind == FS_SOURCE_CONFIG ? SIG_IGN : SIG_DFL);
+	else
+		daemon_exit_at_stop_signals();
 	status = invalidator_start(&invalidator);
 	if (status < 0) {
 		error_set(&why, status, "can't start a helper process: %s", strerror(-status));

@@ -355,6 +355,43 @@ test_expect_success PID_NAMESPACE 'as process 1 it tells its manager, logs JSON,
 	PYTHON
 EOT
 
+# write_member NAME ELECTION_PORT [LINE...]: the first of two members. The other one never runs.
+write_member () {
+	member=$1 election=$2
+	shift 2
+	free_port &&
+	write_zoo_cfg "$member" "server.1=127.0.0.1:$ret_port:$election" server.2=127.0.0.1:1:2 "$@" &&
+	echo 1 >"$member/data/myid"
+}
+
+test_expect_success STRACE 'a stop signal after any line that the start logs gives status 0' - <<\EOT
+	free_port && write_member early "$ret_port" &&
+	for signal in TERM INT HUP
+	do
+		line=0 && : >early/log &&
+		until grep -q "serves clients at" early/log
+		do
+			line=$((line + 1)) &&
+			# LeakSanitizer fails in a traced process.
+			timeout 20 env --default-signal "ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0" \
+				strace -f -o trace -P "$PWD/early/log" -e inject=write:signal=$signal:when=$line \
+				"$zkfsd" -f --log-level debug early/zoo.cfg 2>early/log || return 1
+		done &&
+		test_grep "election round 1: does not vote" early/log || return 1
+	done
+EOT
+
+test_expect_success PID_NAMESPACE 'as process 1 it ends at SIGTERM while its start waits for a port' - <<\EOT
+	start_zkfsd holder &&
+	write_member waiting "$server_port" electionPortBindRetry=0 &&
+	launch waiting timeout -s KILL 20 unshare --pid --fork --kill-child --mount-proc \
+		"$zkfsd" -f waiting/zoo.cfg &&
+	wait_for 10 'grep "Address already in use" waiting/log' &&
+	kill "$(pid_of waiting/zoo.cfg)" &&
+	wait "$(cat waiting/pid)" &&
+	stop_zkfsd holder
+EOT
+
 test_expect_success 'who does not read its replies is not read from, and harms nobody' - <<\EOT
 	start_zkfsd slow &&
 	raw "$server_port" "$server_pid" <<-\EOF &&

@@ -130,6 +130,15 @@ test_expect_success 'in the background, SIGHUP ends a plain mount, but no proces
 	survives_a_restart && status_of m replica_last_exit | grep "signal 9"
 '
 
+test_expect_success STRACE 'SIGTERM ends a mount with status 0 when only its replica has started' '
+	afresh &&
+	as_caller ASAN_OPTIONS=${ASAN_OPTIONS-}:detect_leaks=0 timeout 20 \
+		strace -o trace -P "$W/early.log" -e inject=write:signal=TERM:when=1 \
+		zkfs -f ../node/zoo.cfg ../m "2>../early.log" &&
+	test_grep "serves clients at" early.log &&
+	wait_for 20 "test -z \"\$(mount_pids m)\"" && ! is_mounted m
+'
+
 test_expect_success OPENSSL 'a descriptor that the configuration names stays open' '
 	make_authority && make_certificate server && free_port &&
 	afresh secureClientPort=$ret_port ssl.keyStore.location=/dev/fd/7 ssl.clientAuth=none &&

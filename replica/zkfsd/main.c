@@ -32,6 +32,7 @@
 #include "replica/zkfsd/log_print.h"
 #include "replica/zkfsd/run_as.h"
 #include "replica/zkfsd/status.h"
+#include "src/base/daemon.h"
 #include "src/base/disk.h"
 #include "src/base/inherited.h"
 #include "src/base/log.h"
@@ -409,6 +410,8 @@ static int start(struct command_line *options)
 	/* The server of a mount has no terminal, and ends with that mount. */
 	if (options->mount.fd)
 		(void)signal(SIGHUP, SIG_IGN); /* It cannot fail. */
+	if (options->foreground)
+		daemon_exit_at_stop_signals();
 	log_signals_ignore();
 	log_set_level(options->log_level);
 	if (options->logs_json)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -84,4 +85,18 @@ void daemon_report(int fd, int status)
 	/* These fail only if the parent was killed. */
 	(void)!write(fd, end, sizeof(end));
 	(void)close(fd);
+}
+
+static void exit_at_once(int number)
+{
+	_exit(EXIT_SUCCESS);
+}
+
+void daemon_exit_at_stop_signals(void)
+{
+	/* None of these can fail. */
+	(void)signal(SIGTERM, exit_at_once);
+	(void)signal(SIGINT, exit_at_once);
+	if (!inherited_ignores_hangup())
+		(void)signal(SIGHUP, exit_at_once);
 }

@@ -28,4 +28,11 @@ void daemon_detach(int stderr_fd);
 /* Sends the exit status of the parent, and closes fd. */
 void daemon_report(int fd, int status);
 
+/*
+ * A daemon in the foreground calls this before its start, which may block for any time. Until its
+ * loop handles them, SIGTERM, SIGINT and a SIGHUP that is not ignored end it at once with status
+ * 0. Their default action would give another status, and would not apply to process 1.
+ */
+void daemon_exit_at_stop_signals(void);
+
 #endif
