@@ -164,11 +164,14 @@ test_expect_success SQLITE3 'a damaged tree is refused, with the name of its fil
 	rm -rf server/data && cp -r good server/data
 '
 
+# The lock keeps the writes out of the tree. A server does not need a log that its tree contains.
 test_expect_success 'a damaged log is refused, with the name of its file' '
+	hold server/data/zkfs-1/tree.1.db "begin immediate" &&
 	start_zkfsd &&
 	zk create /canary2 this-canary-is-in-the-log &&
 	for i in 1 2 3 4 5 6 7 8; do zk set /logged "$i" || return 1; done &&
 	stop_zkfsd server KILL &&
+	let_go KILL &&
 	rm -rf good && cp -r server/data good &&
 	refused_with_damage this-canary-is-in-the-log server/data/zkfs-1/log.* &&
 	rm -rf server/data && cp -r good server/data &&
