@@ -80,13 +80,14 @@ counted () {
 	at_most_trips "$counted_max" cli cli -server "$counter_addr" log -R "$@" /many >out
 }
 
+# A busy server ends its pages early (past_log.c). The shortest pages take 14 and 21 round trips.
 test_expect_success 'modes and patches do not take a round trip each' - <<\EOT
 	start_counter cli &&
 	{ lines "create /many" && seq -f "create /many/%.0f old" 70; } | cli multi &&
 	seq 70 | sed "s,.*,set /many/& twice\nset /many/& new&," | cli multi &&
 	seq -f "setAcl /many/%.0f world:anyone:ra,digest:zkfs=1;mode=0644:0:" 70 | cli &&
-	counted 12 && test_equal 70 "$(grep -c "(mode default -> 0644)" out)" &&
-	counted 15 -p && grep "^+new" out >actual && seq -f +new%.0f 70 -1 1 | test_cmp - actual
+	counted 16 && test_equal 70 "$(grep -c "(mode default -> 0644)" out)" &&
+	counted 24 -p && grep "^+new" out >actual && seq -f +new%.0f 70 -1 1 | test_cmp - actual
 EOT
 
 test_expect_success '-n asks for nothing that it does not print' '
